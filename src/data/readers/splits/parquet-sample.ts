@@ -1,7 +1,7 @@
 import { openFileBytes } from '../../files/file-bytes.ts'
 import { type FileRef, useFiles } from '../../files/file-refs.ts'
 import type { ItemTask } from '../../splits/task.ts'
-import { type ColumnBlock, firstValues, hasOnlyNumbers } from '../column-table.ts'
+import { type ColumnBlock, firstValues, hasOnlyNumbers, sampledRows } from '../column-table.ts'
 import { ParquetBuffers, ParquetTable } from '../parquet-table.ts'
 
 /** Decodes the first rows of a file. That needs a page and the dictionary of every column, which would be much traffic for the driver. */
@@ -16,7 +16,7 @@ export const parquetSample: ItemTask<{ names: readonly string[]; count: number }
       await using file = await openFileBytes(ref.path)
       const table = await ParquetTable.open(file)
       for await (const block of table.blocks(names, { skip: 0 }, buffers, () => {}, { start: 0, end: count })) {
-        const areNumbers = hasOnlyNumbers(block) && block.rows === count
+        const areNumbers = hasOnlyNumbers(block) && block.rows >= sampledRows
         return { rows: block.rows, line: 1, areNumbers, columns: names.map((_, c) => firstValues(block, c, count)) }
       }
       return undefined

@@ -58,7 +58,7 @@ export interface ReadingWorkers {
   readonly notes: Assumption[]
   /** Undefined if the reader must continue alone. */
   read(plan: TablePlan): Promise<Dataset | undefined>
-  /** Up to `count` rows from the start of a Parquet file. Undefined unless a worker gets them more cheaply than the driver. */
+  /** About `count` rows from the start of a Parquet file. Undefined unless a worker gets them more cheaply than the driver. */
   firstBlock(path: string, names: readonly string[], count: number): Promise<Omit<ColumnBlock, 'path'> | undefined>
 }
 

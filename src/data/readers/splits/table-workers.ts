@@ -10,11 +10,13 @@ import type { ReadOptions } from '../reader.ts'
 import { hasSplits } from './file-split.ts'
 import type { ReadingWorkers, TablePlan, TableWorkers } from './table-plan.ts'
 import type { WorkerOptions } from './worker-options.ts'
+import type { ColumnBlock } from '../column-table.ts'
 
 /** Offers workers to the readers. They start only for a large table, so a small one never loads their code. */
 export function tableWorkers(spread: WorkerOptions): TableWorkers {
+  const call = { spread, sample: sampler(spread) }
   return {
-    forFiles: (reader, parts, options, context) => (hasSplits(reader) ? forFiles(spread, reader, parts, options, context) : undefined),
+    forFiles: (reader, parts, options, context) => (hasSplits(reader) ? forFiles(call, reader, parts, options, context) : undefined),
     async attach(dataset) {
       const hasColumns = (dataset.featureNames ?? dataset.columnNumbers) !== undefined
       if (!hasColumns || lazyOf(dataset.features)?.recipe?.kind !== 'stored') return
@@ -29,9 +31,21 @@ async function start(spread: WorkerOptions): Promise<TaskWorkers> {
   return startWorkers(spread)
 }
 
+/** Lets a worker decode the first rows of a Parquet file. The last sample is kept, because a command reads those rows twice. */
+function sampler(spread: WorkerOptions) {
+  let last: { readonly key: string; readonly block: Omit<ColumnBlock, 'path'> | undefined } | undefined
+  return async (path: string, wanted: { names: readonly string[]; count: number }, { signal }: ReadContext) => {
+    const key = JSON.stringify([path, wanted.names])
+    if (last?.key === key) return last.block
+    const [workers, { parquetSample }] = [await start(spread), await import('./parquet-sample.ts')]
+    for await (const block of workers.run(parquetSample, wanted, [fileRef(path)], { signal })) last = { key, block }
+    return last?.block
+  }
+}
+
 /** A table is large if its features do not stay in memory, or if its files have twice that size. */
 function forFiles(
-  spread: WorkerOptions,
+  { spread, sample }: { readonly spread: WorkerOptions; readonly sample: ReturnType<typeof sampler> },
   reader: string,
   parts: Parts,
   { rows }: ReadOptions,
@@ -53,12 +67,8 @@ function forFiles(
       const { readOnWorkers } = await import('./read-on-workers.ts')
       return await readOnWorkers({ reader, parts, plan, context, workers }, featureBytes(plan))
     },
-    async firstBlock(path, names, count) {
-      if (!areRemote || !hasLargeFiles || !refAt(path)) return undefined
-      const [workers, { parquetSample }] = [await start(spread), await import('./parquet-sample.ts')]
-      for await (const block of workers.run(parquetSample, { names, count }, [fileRef(path)], { signal: context.signal })) return block
-      return undefined
-    },
+    firstBlock: async (path, names, count) =>
+      areRemote && hasLargeFiles && refAt(path) ? await sample(path, { names, count }, context) : undefined,
   }
 }
 
