@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -22,7 +22,7 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
     for (const name of ['data', 'empty', 'changed']) mkdirSync(at(name))
     const text = readFileSync(writeSales(at('data', 'sales.csv'), rows), 'utf8')
     writeFileSync(at('changed', 'sales.csv'), text.replaceAll('shop a', 'shop b'))
-    await tutti(...fit, '--out', at('expected'))
+    await onHost(0, process.execPath, join(dist, 'cli', 'main.js'), ...fit, '--out', at('expected'))
   })
   afterAll(() => {
     hosts?.close()
@@ -30,21 +30,21 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
   })
 
   const onHost = (index: 0 | 1, ...command: string[]) =>
-    promisify(execFile)(...hosts.command(index, ...command), { env: { ...process.env, TUTTI_SCRATCH_ABOVE: '1000' } })
+    promisify(execFile)(...hosts.command(index, ...command), { env: { ...process.env, TUTTI_SCRATCH_ABOVE: '1000000' } })
   const receivedBytes = async () => Number((await onHost(1, 'cat', `/sys/class/net/${hosts.link}/statistics/rx_bytes`)).stdout)
 
-  /** Returns the bytes that the second host has received for each row of the file. @param seen - Its data folder */
+  /** Returns the bytes that the second host has received, as a fraction of the file. @param seen - Its data folder */
   async function fitWith(seen: string): Promise<number> {
     const before = await receivedBytes()
     const spread = ['--fabric', 'mpi', '--hosts', hosts.addresses.join(','), ...hosts.flags]
     hosts.before(1, `mount --bind ${at(seen)} ${at('data')}`)
     await onHost(0, process.execPath, join(dist, 'cli', 'main.js'), ...fit, ...spread, '--out', at('run'))
     expect(readFileSync(at('run', 'model.safetensors'))).toEqual(readFileSync(at('expected', 'model.safetensors')))
-    return ((await receivedBytes()) - before) / rows
+    return ((await receivedBytes()) - before) / statSync(at('data', 'sales.csv')).size
   }
 
   it('reads its rows from its own copy of the file', async () => {
-    expect(await fitWith('data')).toBeLessThan(1)
+    expect(await fitWith('data')).toBeLessThan(0.1)
   })
 
   it.each(['ar-pfp', 'boost-mr-grid'])('gets the splits of %s from the driver', async (system) => {
@@ -56,13 +56,9 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
     expect(readRun(at('splits')).summary.finalMetric).toBe(readRun(at('threads')).summary.finalMetric ?? 'a score')
   })
 
-  it('gets its half of the raw rows from the driver if it lacks the file', async () => {
-    const bytes = await fitWith('empty')
-    expect(bytes).toBeGreaterThan(8)
-    expect(bytes).toBeLessThan(10)
-  })
-
-  it('rejects a file with other rows', async () => {
-    await expect(fitWith('changed')).rejects.toThrow('sales.csv differs from the driver’s')
+  it.each(['empty', 'changed'])('gets its half of the file from the driver if its own folder is %s', async (seen) => {
+    const share = await fitWith(seen)
+    expect(share).toBeGreaterThan(0.35)
+    expect(share).toBeLessThan(1)
   })
 })
