@@ -102,6 +102,20 @@ describe('wild values', () => {
   })
 })
 
+describe('quiet times and pauses', () => {
+  it.each(['exponential smoothing', 'theta'] as const)('do not let a few more sales multiply the busy days of %s', (name) => {
+    const sales: Sales = (day) => (day % 7 === 6 ? 0.02 : 1) * (300 + 100 * Math.sin(day / 9)) * (1 + 0.02 * normal(day))
+    const series = shop(140, (day) => sales(day) + (day === 139 ? 4 : 0))
+    expect(wildOf(series, frame).size).toBe(0)
+    expect(Math.abs(outlookOf(pastUntil(series, Infinity), frame).paths[name][0] / sales(140) - 1)).toBeLessThan(0.15)
+  })
+
+  it('are no new opening times', () => {
+    const series = shop(210, (day) => (day >= 90 && day < 189 ? Number.NaN : noisy(usual)(day)))
+    expect(outlookOf(pastUntil(series, Infinity), frame).trust).toEqual([1, 1, 1, 1, 1, 1, 1])
+  })
+})
+
 describe('a new shop', () => {
   const week = sharedWeek([1, 2, 3].map((seed) => pastUntil(shop(60 + seed, noisy(usual, seed)), Infinity)))
 

@@ -5,7 +5,7 @@
  */
 import { upTo } from '../../base/up-to.ts'
 import { type Adjusted, adjust, type Effects, effectsOf } from './adjust.ts'
-import { hasNewLevel, hasNewTimes } from './effects/changes.ts'
+import { hasNewLevel, hasNewTimes, withoutPauses } from './effects/changes.ts'
 import { localFit } from './local/local-fit.ts'
 import { seasonalNaive } from './local/naive.ts'
 import { fitWithSharedWeek } from './local/shared-week.ts'
@@ -98,11 +98,12 @@ function effectAt(step: number, past: Past, { factors, shifts, days }: Effects, 
  */
 function trustIn(values: Float64Array, { seasons }: Past, loudness: readonly number[]): number[] {
   const [season = 1] = seasons
+  const joined = withoutPauses(values, season)
   // New opening times move the mean of a season, from which a regressor measures all distances.
-  if (hasNewLevel(values, seasons) || hasNewTimes(values, season)) return loudness.map(() => 0)
+  if (hasNewLevel(values, seasons) || hasNewTimes(joined, season)) return loudness.map(() => 0)
   return loudness.map((share, step) => {
-    const latest = values.length - season + (step % season)
-    const gaps = meanOver(8, (cycle) => Number(Number.isNaN(values[latest - cycle * season])))
+    const latest = joined.length - season + (step % season)
+    const gaps = meanOver(8, (cycle) => Number(Number.isNaN(joined[latest - cycle * season])))
     return gaps > 0.5 ? 0 : Math.min(1, 2 * share) || 0
   })
 }

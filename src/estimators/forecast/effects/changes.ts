@@ -38,6 +38,18 @@ export function hasNewLevel(values: Float64Array, [period = 1, longer]: readonly
   return false
 }
 
+/** Removes the whole seasons of each long gap, because a pause says nothing about opening times. */
+export function withoutPauses(values: Float64Array, season: number): Float64Array {
+  const kept: number[] = []
+  let gap = 0
+  for (const value of values) {
+    kept.push(value)
+    gap = Number.isNaN(value) ? gap + 1 : 0
+    if (season > 1 && gap > 0 && gap % season === 0) kept.length -= season
+  }
+  return Float64Array.from(kept)
+}
+
 /** Whether a point of the season has opened or closed within the last eight seasons, after eight seasons without such a change. */
 export function hasNewTimes(values: Float64Array, season: number): boolean {
   if (season === 1 || values.length < 16 * season) return false

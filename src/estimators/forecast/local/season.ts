@@ -9,6 +9,9 @@ export interface Season {
 
 export const noSeason: Season = { terms: [0], isFactor: false }
 
+/** How much a value at one point of the season may move the level. A few more sales in a quiet night would otherwise multiply the next day. */
+export const influenceOf = (term: number, isFactor: boolean): number => (isFactor ? Math.min(1, 2 * term) : 1)
+
 export const withoutSeason = (values: Float64Array, { terms, isFactor }: Season): Float64Array =>
   values.map((value, at) => (isFactor ? value / terms[at % terms.length] : value - terms[at % terms.length]))
 

@@ -6,7 +6,7 @@
 import { sumOf } from '../../../base/sums.ts'
 import { meanOver, usualChange } from '../past.ts'
 import { between, minimise } from './minimise.ts'
-import { lineOf, noSeason, type Season, seasonOf, withoutSeason } from './season.ts'
+import { influenceOf, lineOf, noSeason, type Season, seasonOf, withoutSeason } from './season.ts'
 
 /** The season of a series, and whether its errors grow with its values. */
 export interface Form extends Season {
@@ -61,7 +61,7 @@ function smooth(values: Float64Array, form: Form, parameters: Parameters, predic
       logarithms += Math.log(product)
       product = 1
     }
-    const correction = error * (isFactor ? alpha / terms[phase] : alpha)
+    const correction = error * (isFactor ? alpha / terms[phase] : alpha) * influenceOf(terms[phase], isFactor)
     level += correction
     slope += beta * correction
     terms[phase] += gamma * ((isFactor ? values[at] / level : values[at] - level) - terms[phase])

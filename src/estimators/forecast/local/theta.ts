@@ -4,10 +4,13 @@
  */
 import { usualChange } from '../past.ts'
 import { between, minimise } from './minimise.ts'
-import { type Season, withoutSeason, withSeason } from './season.ts'
+import { influenceOf, type Season, withoutSeason, withSeason } from './season.ts'
+
+/** Values without their season, and the weight of each. */
+type Plain = Readonly<Record<'values' | 'influences', Float64Array>>
 
 /** Returns the deviance, and fills `predicted`. Predictions replace gaps and future values. @param share - 1 − 1/θ */
-function follow(values: Float64Array, alpha: number, share: number, first: number, predicted?: Float64Array): number {
+function follow({ values, influences }: Plain, alpha: number, share: number, first: number, predicted?: Float64Array): number {
   const { length } = predicted ?? values
   let level = first
   let mean = values[0]
@@ -18,7 +21,7 @@ function follow(values: Float64Array, alpha: number, share: number, first: numbe
     const intercept = mean - ((at + 1) / 2) * slope
     const expected = level + share * (faded * intercept + ((1 - faded * (1 - alpha)) / alpha) * slope)
     if (predicted) predicted[at] = expected
-    const value = at >= values.length || Number.isNaN(values[at]) ? expected : values[at]
+    const value = at >= values.length || Number.isNaN(values[at]) ? expected : values[at] + (1 - influences[at]) * (expected - values[at])
     // The line needs two values.
     if (at > 1) squares += (value - expected) * (value - expected)
     level += alpha * (value - level)
@@ -32,10 +35,11 @@ function follow(values: Float64Array, alpha: number, share: number, first: numbe
 /** Forecasts a series whose first value is known. */
 export function theta(values: Float64Array, season: Season, horizon: number): Float64Array {
   const plain = withoutSeason(values, season)
+  const influences = plain.map((_, at) => influenceOf(season.terms[at % season.terms.length], season.isFactor))
   const change = usualChange(plain)
   const run = (point: readonly number[], predicted?: Float64Array): number => {
     const share = between(0, 1, point[1])
-    return follow(plain, between(0.1, 0.99, point[0]), share, (1 - share) * plain[0] + point[2] * change, predicted)
+    return follow({ values: plain, influences }, between(0.1, 0.99, point[0]), share, (1 - share) * plain[0] + point[2] * change, predicted)
   }
   const predicted = new Float64Array(values.length + horizon)
   run(minimise(run, [-0.1, 0, 0]).point, predicted)
