@@ -57,7 +57,7 @@ describe('the commands', slow, () => {
     expect(JSON.parse(readFileSync(at('next.json'), 'utf8'))).toMatchObject([
       { shop: '<b>', day: dayOf(200) },
       { shop: '007', day: dayOf(201) },
-      { shop: '8', day: dayOf(201), forecast: 40 },
+      { shop: '8', day: dayOf(201), forecast: expect.closeTo((40 * expected(201)) / expected(200), -1) },
     ])
     expect(readFileSync(at('next.svg'), 'utf8').match(/<polygon/g)).toHaveLength(3)
   })
