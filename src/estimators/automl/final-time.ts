@@ -3,6 +3,7 @@ import { mean } from '../../base/statistics.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { formatSeconds } from '../../base/text/format.ts'
 import type { Entry } from './fold-scores.ts'
+import { sumOf } from '../../base/sums.ts'
 
 /** The work around a search on a large table. The time limit includes it. */
 export interface LargeJob {
@@ -41,8 +42,14 @@ const tolerance = 1.1
 /** The time that one member adds to the final fits and the scores. */
 export function finalSeconds(entry: Timed, job: LargeJob): number {
   const predicting = ((entry.results[0].predictSeconds ?? 0) * (job.scoredRows + shuffledRows)) / 1000
-  return (refitSeconds(entry, job) + prepareSeconds([entry], job) + predicting) / job.refitWorkers ** scaling
+  // The first trials of a worker also load and compile code.
+  const fastest = entry.results.reduce((a, b) => (b.fitSeconds < a.fitSeconds ? b : a))
+  return (refitSeconds({ ...entry, results: [fastest] }, job) + prepareSeconds([entry], job) + predicting) / job.refitWorkers ** scaling
 }
+
+/** A trial on `rows` that takes longer than this shows that its final fits would need far more than `seconds`. */
+export const usefulSeconds = (rows: number, job: LargeJob, seconds: number): number =>
+  1 + (1.5 * seconds * job.refitWorkers ** scaling * rows) / sumOf(job.refitRows)
 
 /** The time that is left for trials and final fits. @param seconds - The time of the search so far */
 export const secondsToSpend = (job: LargeJob, limit: number, seconds: number): number => limit - job.spentSeconds - fixedSeconds - seconds

@@ -14,14 +14,20 @@ const trials: Record<string, { seconds: number; quality: number }> = {
   RandomForestRegressor: { seconds: 2, quality: 0.9 },
 }
 
-/** Plays a search of one minute with made-up times. @param growth - The rows of the final fit, divided by those of a trial */
-function search(growth: number, spentSeconds: number) {
+/** Starts a search of one minute. @param growth - The rows of the final fit, divided by those of a trial */
+function start(growth: number, spentSeconds: number) {
   const large = { spentSeconds, refitRows: [100 * growth], refitWorkers: 1, scoredRows: 0 }
   const columns = { numbers: [], codes: [], fewCodes: [], unscaled: [] }
   const input = { folds, columns, large, estimators: ['ridge', 'random-forest'], isEager: true }
   const options = { seconds: 60, trials: 0, members: 7, heldOutFolds: 0 }
   const site = { rows: 200, width: 1, classes: 0, seed: 1, worldSize: 1, data: { targets }, journal: { next() {}, append() {} } }
   const searcher = new ModelSearch({ ...site, input, options } as unknown as SearchSite)
+  return { searcher, large }
+}
+
+/** Plays a search with made-up times. */
+function search(growth: number, spentSeconds: number) {
+  const { searcher, large } = start(growth, spentSeconds)
   let now = 0
   for (let trial = searcher.next(now); trial; trial = searcher.next(now)) {
     const { seconds, quality } = trials[trial.model.kind]
@@ -42,6 +48,14 @@ it.each([
   expect(ids).toEqual([id])
   expect(Math.abs(spent + more - 60)).toBeLessThan(6)
   expect(skipped.map(({ reason }) => reason)).toEqual(id === 'ridge' ? ['its final fits are too slow for the time limit'] : [])
+})
+
+it('gives idle workers no other estimator without a deadline, unless the first one fails', () => {
+  const { searcher } = start(15, 5)
+  const asked = upTo(5).map(() => searcher.next(0))
+  expect(asked.map((trial) => trial?.model.kind)).toEqual(['DummyRegressor', 'DummyRegressor', 'Ridge', 'Ridge', undefined])
+  searcher.failed(asked[2]!, 'no')
+  expect(searcher.next(1)?.model.kind).toBe('RandomForestRegressor')
 })
 
 it('ends after the first model if even that cannot keep the limit, and says why', () => {

@@ -22,7 +22,7 @@ import { describeMember } from './describe-member.ts'
 import { heldOutLosses, outcomeOf, type SearchOutcome } from './search-outcome.ts'
 import { signed } from './search-metrics.ts'
 import { type SearchSetup, type SearchSite, setupOfSite } from './search-setup.ts'
-import { affordable, finalSeconds, prepareSeconds, refitSeconds, secondsToSpend } from './final-time.ts'
+import { affordable, finalSeconds, prepareSeconds, refitSeconds, secondsToSpend, usefulSeconds } from './final-time.ts'
 import { sumOf } from '../../base/sums.ts'
 
 /** The state of one family. */
@@ -113,6 +113,8 @@ export class ModelSearch implements Searcher {
     if (left <= 0 && hasModel) return undefined
     const limit = hasModel && this.#setup.seconds !== undefined ? { limitSeconds: Math.min(left, 1.5 * this.#longestTrial) } : {}
     const unfinished = this.#entries.find(({ asked, wanted, problem }) => asked < wanted && problem === undefined)
+    // Until a model is scored, trials have no deadline. On a large table, one of another family could use up the whole limit.
+    if (!hasModel && !unfinished && this.#toSpend !== undefined && this.#isBusy) return undefined
     const isUrgent = seconds > 0.4 * (this.#setup.seconds ?? Number.POSITIVE_INFINITY)
     let entry = unfinished ?? (isUrgent ? this.#promoted(left) : undefined) ?? this.#earlyLean()
     const unstarted = this.#branches.find(({ entries, isTiming, problem }) => entries.length === 0 && !isTiming && problem === undefined)
@@ -126,6 +128,9 @@ export class ModelSearch implements Searcher {
       }
     }
     entry ??= unstarted ? this.#suggested(unstarted) : (this.#promoted(left) ?? (left > 0 ? this.#tuned() : undefined))
+    const { large } = this.#setup
+    if (entry && large && limit.limitSeconds !== undefined)
+      limit.limitSeconds = Math.min(limit.limitSeconds, usefulSeconds(entry.rows, large, this.#toSpend!))
     return entry && { ...this.#trial(entry, entry.asked++, entry.rows), ...limit, entry: this.#entries.indexOf(entry) }
   }
 
@@ -174,6 +179,12 @@ export class ModelSearch implements Searcher {
   /** Whether an entry other than the baseline has all folds. */
   get #hasModel(): boolean {
     return this.#complete.some(({ kind }) => kind !== 'baseline')
+  }
+
+  /** Whether a trial of any family is running. */
+  get #isBusy(): boolean {
+    const isRunning = ({ asked, results, problem }: Entry): boolean => problem === undefined && results.filter(Boolean).length < asked
+    return this.#branches.some(({ isTiming, entries, problem }) => problem === undefined && (isTiming || entries.some(isRunning)))
   }
 
   /** The most time for one trial, in seconds. */
