@@ -30,8 +30,8 @@ export function prepareSeconds(entries: readonly Timed[], { refitRows }: Pick<La
   return [...perRow.values()].reduce((a, b) => a + b, 0) * refitRows.reduce((a, b) => a + b, 0)
 }
 
-/** The speed of a final fit grows with this power of its workers. */
-const scaling = 0.8
+/** How many times as fast as a trial a final fit handles a row. Its fixed costs matter less, but only a part of it runs in parallel. */
+const speedOf = ({ refitWorkers }: LargeJob): number => 1.25 * refitWorkers ** 0.8
 /** The importances predict about this many rows. */
 const shuffledRows = 100_000
 /** The time to draw the sample, start the workers, choose the ensemble and write the report. */
@@ -44,12 +44,12 @@ export function finalSeconds(entry: Timed, job: LargeJob): number {
   const predicting = ((entry.results[0].predictSeconds ?? 0) * (job.scoredRows + shuffledRows)) / 1000
   // The first trials of a worker also load and compile code.
   const fastest = entry.results.reduce((a, b) => (b.fitSeconds < a.fitSeconds ? b : a))
-  return (refitSeconds({ ...entry, results: [fastest] }, job) + prepareSeconds([entry], job) + predicting) / job.refitWorkers ** scaling
+  return (refitSeconds({ ...entry, results: [fastest] }, job) + prepareSeconds([entry], job) + predicting) / speedOf(job)
 }
 
 /** A trial on `rows` that takes longer than this shows that its final fits would need far more than `seconds`. */
 export const usefulSeconds = (rows: number, job: LargeJob, seconds: number): number =>
-  1 + (1.5 * seconds * job.refitWorkers ** scaling * rows) / sumOf(job.refitRows)
+  1 + (1.5 * seconds * speedOf(job) * rows) / sumOf(job.refitRows)
 
 /** The time that is left for trials and final fits. @param seconds - The time of the search so far */
 export const secondsToSpend = (job: LargeJob, limit: number, seconds: number): number => limit - job.spentSeconds - fixedSeconds - seconds

@@ -41,7 +41,7 @@ function search(growth: number, spentSeconds: number) {
 
 it.each([
   [15, 5, 'random-forest'],
-  [15, 30, 'ridge'],
+  [20, 30, 'ridge'],
   [60, 5, 'ridge'],
 ])('keeps the limit with %i times the rows, after %i s of reading', (growth, reading, id) => {
   const { ids, skipped, spent, more } = search(growth, reading)
@@ -60,6 +60,6 @@ it('gives idle workers no other estimator without a deadline, unless the first o
 
 it('ends after the first model if even that cannot keep the limit, and says why', () => {
   const { ids, large, spent, more } = search(400, 5)
-  expect([ids, spent, more, keepsLimit(60, spent, more)]).toEqual([['ridge'], 6, 200, false])
-  expect(overrunText(large, 60, spent, more)).toContain('raise --minutes to 6')
+  expect([ids, spent, more, keepsLimit(60, spent, more)]).toEqual([['ridge'], 6, 160, false])
+  expect(overrunText(large, 60, spent, more)).toContain('raise --minutes to 5')
 })

@@ -45,6 +45,7 @@ import { isPositiveTarget, targetFacts } from './target-facts.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { workersOfRows } from '../../data/splits/holders.ts'
 import type { Workflow } from '../workflow/workflow.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** Options of a search, in addition to those for the workers and the record. */
 export interface SearchOptions {
@@ -257,6 +258,13 @@ export function relativeWeights(weights: Float64Array): Float64Array {
 
 /** The number of workers that run trials (default: one per core). */
 export const searchWorkers = (how: SpreadOptions): number => givenWorkers(how) ?? availableCores()
+
+/** Without a number of workers, a search uses all those that have the rows of its table on other hosts. */
+export function withHostWorkers<Options extends SpreadOptions>(how: Options, table: Dataset): Options {
+  const holders = workersOfRows(table)
+  const isOpen = (givenWorkers(how) ?? how.hostsFrom) === undefined && usesMpi(how.fabric)
+  return isOpen && holders?.isLocal === false ? { ...how, workers: holders.count } : how
+}
 
 /** Checks the options that depend on the task. */
 export function requestOf({ train: data, all }: HeldOut, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {

@@ -106,7 +106,7 @@ export function countCopies(train: Dataset, test: Dataset, columns: readonly num
 /** Warns if many held-out rows are copies of training rows. @param means - The option that keeps related rows together */
 export function warningsOfCopies({ rows, copies, byChance, skippedTrain, skippedTest }: Copies, means: string): Warning[] {
   if (copies < Math.max(fewestCopies, smallestShare * rows, aboveChance * byChance)) return []
-  const share = `${skippedTrain > 0 ? 'At least' : skippedTest > 0 ? 'About' : ''} ${formatShare(copies / rows)}`.trim()
+  const share = `${skippedTrain > 0 && copies < rows ? 'At least' : skippedTest > 0 ? 'About' : ''} ${formatShare(copies / rows)}`.trim()
   const message = `${share} of the held-out rows also occur among the training rows, so the score may be too good for new rows. Remove the duplicates, or keep related rows together with ${means}.`
   return [{ code: 'duplicates', message }]
 }

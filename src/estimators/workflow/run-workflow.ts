@@ -15,6 +15,7 @@ import { runStages } from './run-stages.ts'
 import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
 import type { Fitted, RowPlace, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { shareOutPasses } from '../../run/prepare/use-workers.ts'
+import { withHostWorkers } from '../automl/search-models.ts'
 
 /**
  * The workflow of `autofit` and `tutti fit`, for rows that this process can read. It searches for a model, or fits one estimator.
@@ -43,7 +44,7 @@ function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
     },
     async fit(workflow, given) {
       const { embedded, encoder } = await settleColumns(workflow, options)
-      if (!one) return { ...(await fitBest(workflow, given, embedded)), encoder: encoder?.facts.origin }
+      if (!one) return { ...(await fitBest(workflow, withHostWorkers(given, table), embedded)), encoder: encoder?.facts.origin }
       const how = { ...given, workers: given.workers ?? 'auto' }
       const warning = largeModelNote(one.id, workflow.parts.all, memoryOf(how))
       if (warning) workflow.listener.onNote(warning)

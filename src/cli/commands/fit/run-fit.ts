@@ -27,6 +27,7 @@ import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
 import { printFit } from './fit-report.ts'
 import { isPretrained } from '../../../engine/records/find-model.ts'
 import { showStages } from '../../terminal/show-stages.ts'
+import { withHostWorkers } from '../../../estimators/automl/search-models.ts'
 
 /** Runs `tutti fit`: reads the data, runs the workflow of the library, and prints its result. */
 export async function runFit(flags: FitFlags, context: CommandContext): Promise<void> {
@@ -43,7 +44,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   const isLarge = estimator !== undefined && lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)
   const saving = estimator === undefined ? 'the trials that are running' : isLarge ? 'a checkpoint after this step' : undefined
-  using display = new FitDisplay(context, stop, options, { clock, saving, cores: sharedCores(settings) })
+  using display = new FitDisplay(context, stop, withHostWorkers(options, data), { clock, saving, cores: sharedCores(settings) })
   const how = {
     ...(flags.resume === undefined ? { out: dir, overwrite: flags.force === true } : { resume: dir }),
     ...(estimator === undefined && { onProgress: display.onProgress }),
