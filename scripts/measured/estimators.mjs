@@ -73,9 +73,15 @@ export function autofit() {
   return [sourceOf(results.autofit).caption, table(['Score', 'Baseline', 'Wins', 'Ties', 'Losses', 'Mean rank'], lines)]
 }
 
-export function fit() {
-  const rows = [...results.fit, only(results.fitOnEpyc, /^k-neighbors/)]
-  return [sourceOf(rows).caption, comparison(rows)]
+export function jobs() {
+  const ofDriver = results.jobs.filter((row) => row.case.includes(' on MPI'))
+  const timed = results.jobs.filter((row) => !ofDriver.includes(row))
+  const more = { 'Accuracy, tutti / baseline': (row) => /^accuracy (.*)/.exec(row.note)?.[1] ?? '' }
+  const growth = ofDriver.map((row) => [row.case, ...[row.ours, row.peer].map((value) => `${number(value)} ${row.unit}`)])
+  return [
+    ...(timed.length > 0 ? [sourceOf(timed).caption, comparison(timed, { more })] : []),
+    ...(growth.length > 0 ? [sourceOf(ofDriver).caption, table(['Case', 'All rows', 'A tenth of the rows'], growth)] : []),
+  ]
 }
 
 export function mixed() {

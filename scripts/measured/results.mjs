@@ -1,4 +1,5 @@
 // Reads the output of `tutti bench NAME --json` from benchmarks/NAME/results, and selects rows from it.
+import { existsSync, readdirSync } from 'node:fs'
 import { at, readJson } from '../project.mjs'
 
 /** The result files that the page shows. */
@@ -21,6 +22,12 @@ function newestOf(benchmark, ...files) {
   return all.filter((row) => all.find((other) => isSameCase(row, other)) === row)
 }
 
+/** The rows of all files of a benchmark whose parts are measured separately. */
+function allOf(benchmark) {
+  const folder = at(`benchmarks/${benchmark}/results`)
+  return (existsSync(folder) ? readdirSync(folder) : []).sort().flatMap((file) => read(benchmark, file.replace('-2-cores.json', '')))
+}
+
 /** Add each new result file here. */
 export const results = {
   accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
@@ -32,10 +39,9 @@ export const results = {
   classical: newestOf('classical', 'xgboost-epyc-avx2', 'v0.4-epyc-avx2', 'epyc-avx512', 'skylake', 'epyc-avx2'),
   data: read('data', 'epyc-avx2'),
   faults: read('faults', 'epyc-avx2'),
-  fit: read('fit', 'skylake'),
-  fitOnEpyc: read('fit', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
   forecastM3: read('forecast', 'm3-epyc-avx2'),
+  jobs: allOf('jobs'),
   kmeans: read('kmeans', 'epyc-avx2'),
   mapReduce: read('map-reduce', 'epyc-avx2'),
   models: read('models', 'epyc-avx512'),

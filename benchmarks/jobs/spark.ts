@@ -1,0 +1,12 @@
+/** Logistic regression on the flights against Spark. */
+import type { BenchContext, BenchRow } from 'tutti/bench'
+import { compare } from './compare.ts'
+import { spark } from './sides.ts'
+import { flights } from './tables.ts'
+
+export { threads } from './compare.ts'
+export { versions } from './python.ts'
+
+export function run(context: BenchContext): AsyncGenerator<BenchRow> {
+  return compare(context, flights(context), { logistic: [spark] })
+}
