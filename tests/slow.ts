@@ -178,6 +178,7 @@ export const slowFiles: readonly string[] = [
   'tests/fuzz/limits.test.ts',
   'tests/hosts/faults.test.ts',
   'tests/hosts/hard-restarts.test.ts',
+  'tests/hosts/lake.test.ts',
   'tests/hosts/links.test.ts',
   'tests/hosts/own-folders.test.ts',
   'tests/hosts/own-rows.test.ts',

@@ -33,9 +33,11 @@ export const threeWorkers = ({ addresses }: SimulatedHosts): string => `--worker
 
 const shortWaits = ['TUTTI_HOSTS_POLL_MS=500', 'TUTTI_HOSTS_STABLE_MS=0']
 /** The hosts do not know that they share their cores, so a waiting worker would take the time of the others. Open MPI 5 can even sleep. */
-const yielding = ['mpi_yield_when_idle=1', 'threads_pthreads_yield_strategy=nanosleep', 'threads_pthreads_nanosleep_time=200000'].map(
-  (setting) => `OMPI_MCA_${setting}`,
-)
+export const yielding = [
+  'mpi_yield_when_idle=1',
+  'threads_pthreads_yield_strategy=nanosleep',
+  'threads_pthreads_nanosleep_time=200000',
+].map((setting) => `OMPI_MCA_${setting}`)
 
 export class ClusterRun {
   readonly command: StartedCommand
