@@ -167,6 +167,12 @@ describe.skipIf(!weed)('S3', () => {
       expect(relay.bytes).toBeLessThan(5e6)
     })
 
+    it('is read by threads, whose errors name the object and the line', async () => {
+      expect((await data.readFile('s3://lake/sales', { workers: 2 })).hash).toBe((await data.readFile(file)).hash)
+      await s3.put('bad.csv', `a,b\n${'1,2\n'.repeat(20_000)}1,2,3\n${'1,2\n'.repeat(5000)}`)
+      await expect(data.readFile('s3://lake/bad.csv', { workers: 2 })).rejects.toThrow('s3://lake/bad.csv line 20002:')
+    })
+
     it('is refused if it changes after the listing', async () => {
       await s3.put('moving/part-1.csv', part(0, 10))
       await throughProxy(async ({ headers }) => void (headers.range && (await s3.put('moving/part-1.csv', part(0, 20)))))

@@ -8,7 +8,7 @@ import { fileFault, openFault } from '../files/file-fault.ts'
 import { currentParts, sourceName, trainAndTest } from '../files/part-files.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
-import { remoteKind } from '../remote/remote-source.ts'
+import { remoteKind, withAddresses } from '../remote/remote-source.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { findReader } from './find-reader.ts'
 import { folderFault, folderNotes } from './folder-columns.ts'
@@ -50,7 +50,9 @@ export async function readFile<R extends ReaderId = ReaderId>(
     using copy = await localCopy(path, { ...context, query, encoding: (ofFile as CsvOptions).encoding })
     // Workers get their rows from this process, because the copy may be gone by then.
     const { tableWorkers, ...alone } = context
-    const dataset = await readFile(copy.path, ofFile, remoteKind(path) === 's3' ? context : alone)
+    const dataset = await readFile(copy.path, ofFile, remoteKind(path) === 's3' ? context : alone).catch((error: unknown) => {
+      throw withAddresses(error, copy.bucket)
+    })
     await tableWorkers?.attach(dataset)
     return changeDataset(dataset, { source: undefined })
   }

@@ -1,7 +1,7 @@
 /** The names of tables that are not local files: `-` for standard input, and addresses. */
-import { resolve } from 'node:path'
+import { basename, resolve } from 'node:path'
 import { unescape as unescaped } from 'node:querystring'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import { shownAddress, withoutSecrets } from '../../base/text/address.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { wildcard } from '../files/path-pattern.ts'
@@ -59,6 +59,12 @@ export function portableSource(source: string): string {
   // Records drop everything before an "@", but a resumed run needs the name of the user.
   if (kind === 'postgres' && url.username !== '' && !url.searchParams.has('user')) kept.push(`user=${url.username}`)
   return `${url.protocol}//${url.host}${url.pathname}${kept.length > 0 ? '?' : ''}${kept.join('&')}`
+}
+
+/** Lets an error name objects instead of their local files. @param bucket - The folder that stands for the bucket, and has its name */
+export function withAddresses(error: unknown, bucket: string | undefined): unknown {
+  if (bucket === undefined || !(error instanceof DataError)) return error
+  return new DataError(error.message.replaceAll(bucket, `s3://${basename(bucket)}`), error.details, error.cause)
 }
 
 /** A short name that is safe for a local file, such as `churn.parquet`. For a pattern, it is the last name without wildcards. */

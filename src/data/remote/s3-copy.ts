@@ -5,7 +5,6 @@
  */
 import { existsSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { DataError } from '../../base/errors.ts'
 import { mostBytesInMemory } from '../disk/row-writer.ts'
 import { scratchFolder } from '../disk/scratch-file.ts'
 import { cacheVariable, unwritable } from '../files/unwritable.ts'
@@ -24,6 +23,7 @@ import {
   versionsOf,
   withEnding,
 } from './copy-folder.ts'
+import { withAddresses } from './remote-source.ts'
 import { prefixesAbove, prefixOf, S3Place, type StoredObject } from './s3.ts'
 import { findObjects, type Listing, withLakes } from './s3-listing.ts'
 
@@ -60,7 +60,7 @@ async function inPlace(place: S3Place, listing: Listing, options: CopyOptions): 
       standIns = await writeStandIns(place, listing, dir, options)
       await currentParts(place.pathIn(dir, place.key))
     } catch (error) {
-      throw isDiskError(error) ? unwritable(path, 'written', error, 'TUTTI_SCRATCH') : withAddresses(error, dir, place)
+      throw isDiskError(error) ? unwritable(path, 'written', error, 'TUTTI_SCRATCH') : withAddresses(error, dir)
     }
     return { path: dir }
   })
@@ -112,15 +112,11 @@ async function cachedBucket(
   using copy = await inNewFolder(versions, cacheVariable, async (folder) => {
     const path = join(folder.path, place.bucket)
     await fill(path).catch((error: unknown) => {
-      throw isDiskError(error) ? unwritable(versions, 'written', error, cacheVariable) : withAddresses(error, path, place)
+      throw isDiskError(error) ? unwritable(versions, 'written', error, cacheVariable) : withAddresses(error, path)
     })
     return { path, version }
   })
   return copy.path
-}
-
-function withAddresses(error: unknown, dir: string, { bucket }: S3Place): unknown {
-  return error instanceof DataError ? new DataError(error.message.replaceAll(dir, `s3://${bucket}`), error.details) : error
 }
 
 /** The objects that have not been downloaded, by their local paths. */
