@@ -28,7 +28,7 @@ export class RowSet {
     let size = 0
     for (let at = 0; at < bits.length; at++) {
       if (at % indexWords === 0) this.#before[at / indexWords] = size
-      for (let word = bits[at] | 0; word !== 0; word &= word - 1) size++
+      size += countBits(bits[at] | 0)
     }
     this.size = size
   }
@@ -62,7 +62,7 @@ export class RowSet {
     if (last >= this.bits.length) return this.size
     let count = this.#before[Math.floor(last / indexWords)]
     for (let at = last - (last % indexWords); at <= last; at++)
-      for (let word = this.bits[at] & (at < last ? -1 : ~(-1 << (row & 31))); word !== 0; word &= word - 1) count++
+      count += countBits(this.bits[at] & (at < last ? -1 : ~(-1 << (row & 31))))
     return count
   }
 
@@ -120,4 +120,11 @@ export class RowSet {
     const end = exportsOn(room).gatherMarked(at - (first & 31) * rowBytes, bits.byteOffset, bits.length, rowBytes, at + blockBytes)
     return room.subarray(blockBytes, end - at)
   }
+}
+
+/** Adds the bits in pairs, then in fours, and then in bytes. */
+function countBits(word: number): number {
+  const pairs = (word - ((word >>> 1) & 0x55555555)) | 0
+  const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333)
+  return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24
 }

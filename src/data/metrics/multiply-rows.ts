@@ -1,7 +1,7 @@
 import type { Dataset } from '../dataset.ts'
 import { tensorBlocks } from '../disk/blocks.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
-import { sparseOf, widthOf } from '../sparse.ts'
+import { fromZero, sparseOf, widthOf } from '../sparse.ts'
 import { padded, powerBytes, productKernels } from '../../base/kernels/products.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import { workbench } from './workbench.ts'
@@ -63,13 +63,17 @@ export function multiplyRows(
     const end = ends(first)
     if (sparse && memory.sparse) {
       const [from, to] = [sparse.starts[first], sparse.starts[end]]
-      for (let row = first; row <= end; row++) memory.sparse.starts[row - first] = sparse.starts[row] - from
+      memory.sparse.starts.set(fromZero(sparse.starts.subarray(first, end + 1)))
       memory.sparse.columns.set(sparse.columns.subarray(from, to))
       memory.sparse.values.set(sparse.values.subarray(from, to))
     } else memory.features.set(stored.subarray(first * width, end * width))
     kernels.multiply(0, end - first, memory.origin, factors, into, memory.scratch)
     if (k === padded(k)) answers.set(into.subarray(0, (end - first) * k), first * k)
-    else for (let row = first, at = 0; row < end; row++, at += padded(k)) for (let o = 0; o < k; o++) answers[row * k + o] = into[at + o]
+    else copyUnpadded(into, k, answers.subarray(first * k, end * k))
   }
   return answers
+}
+
+function copyUnpadded(products: Float64Array, k: number, answers: Float64Array): void {
+  for (let to = 0, at = 0, step = padded(k); to < answers.length; at += step) for (let o = 0; o < k; o++) answers[to++] = products[at + o]
 }

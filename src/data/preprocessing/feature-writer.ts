@@ -79,12 +79,13 @@ export function writeDense(pieces: readonly Piece[], width: number, values: Nume
       const { starts, columns, values: own } = piece
       for (let i = 0, row = to; i + 1 < starts.length; i++, row += width)
         for (let at = starts[i]; at < starts[i + 1]; at++) values[row + columns[at]] = own[at]
-    } else {
-      const own = piece.values
-      for (let i = 0, row = to; i < own.length; i++, row += width) values[row] = own[i]
-    }
+    } else writeColumn(piece.values, to, width, values)
     to += piece.width
   }
+}
+
+function writeColumn(own: Float64Array, column: number, width: number, values: NumericArray): void {
+  for (let i = 0, to = column; i < own.length; i++, to += width) values[to] = own[i]
 }
 
 /** {@link writeDense} for row-major input with `columns` values per row. */

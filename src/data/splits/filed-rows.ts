@@ -21,13 +21,18 @@ export function fileTensor(file: ScratchFile, tensor: Tensor): FiledTensor {
   const [starts, values] = [new Int32Array(shape[0] + 1), [] as SparseRows['values'][]]
   let row = 0
   for (const block of sparseBlocks(tensor as Dataset['features'], { start: 0, end: shape[0] })) {
-    for (let i = 1, before = starts[row]; i < block.starts.length; i++) starts[++row] = before + block.starts[i]
+    appendStarts(block.starts, starts, row)
+    row += block.starts.length - 1
     file.write(block.columns)
     values.push(block.values.slice())
   }
   const startsAt = file.sizeBytes
   for (const array of [starts, ...values]) file.write(array)
   return { dtype, shape, valuesAt: startsAt + starts.byteLength, sparse: { startsAt, columnsAt: at, entries: starts[row] } }
+}
+
+function appendStarts(own: Int32Array, starts: Int32Array, row: number): void {
+  for (let i = 1, before = starts[row]; i < own.length; i++) starts[row + i] = before + own[i]
 }
 
 export function filedReader(file: ScratchFile, { dtype, shape, valuesAt, sparse }: FiledTensor): SplitReader {

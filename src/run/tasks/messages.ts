@@ -4,7 +4,7 @@
  *     calling thread ── start, stop ──▶ supervisor ── starts ──▶ threads, or `launch` for MPI
  *           └────────── items, results: one port for each worker; the supervisor relays those of MPI
  */
-import type { MessagePort, TransferListItem } from 'node:worker_threads'
+import type { MessagePort } from 'node:worker_threads'
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { TaskAddress } from '../../data/splits/task.ts'
 import type { SpreadOptions } from '../options/spec.ts'
@@ -57,8 +57,9 @@ export interface SupervisorData extends Line {
 export type Crew = Record<ToSupervisor, () => void | Promise<void>>
 
 /** Sends a message to the calling thread, and wakes it. */
-export function sendUp({ port, bell }: Line, message: FromWorker | FromSupervisor, moved: readonly TransferListItem[] = []): void {
-  port.postMessage(message, message.type === 'started' ? message.workers.map((worker) => worker.port) : moved)
+export function sendUp({ port, bell }: Line, message: FromWorker | FromSupervisor): void {
+  // Arrays are copied. After a thread has transferred one, V8 discards its optimised code, and checks every access to a typed array.
+  port.postMessage(message, message.type === 'started' ? message.workers.map((worker) => worker.port) : [])
   Atomics.add(bell, 0, 1)
   Atomics.notify(bell, 0)
 }

@@ -2,12 +2,12 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
+import { tuneForPass } from '../../base/v8-flags.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
 import { usageNow } from '../../fabric/launchers/usage.ts'
 import type { FromWorker, Outcome, ToWorker } from './messages.ts'
-import { compileOnlyHotCode } from '../../engine/job/compile-later.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
@@ -36,7 +36,7 @@ export class TaskServer {
         this.#calls.set(message.call, async (item) => {
           started ??= startTask(message.task, deserialize(message.input))
           const handle = await started
-          using _ = compileOnlyHotCode()
+          using _ = tuneForPass()
           return await handle(item)
         })
         return

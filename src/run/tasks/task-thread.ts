@@ -4,8 +4,6 @@ import { type Line, sendUp, type ToWorker } from './messages.ts'
 import { TaskServer } from './task-server.ts'
 
 const line = workerData as Line & { readonly id: number }
-const server = new TaskServer(line.id, 0, (message) =>
-  sendUp(line, message, 'bytes' in message ? [message.bytes.buffer as ArrayBuffer] : []),
-)
+const server = new TaskServer(line.id, 0, (message) => sendUp(line, message))
 line.port.on('message', (message: ToWorker) => server.receive(message))
 parentPort?.on('message', () => void server.close().then(() => process.exit()))

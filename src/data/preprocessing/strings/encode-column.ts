@@ -71,22 +71,35 @@ export function encodeColumn(column: Column, fact: Projection, training?: OutOfF
   // A reader may have added words since the last block.
   if (kept?.isKnown.length !== numSlots) return encodeRows(column, fact, weights, folds)
   const { isKnown, outputs } = kept
-  const slots = new Int32Array(values.length)
-  const fresh: number[] = []
-  for (let row = 0; row < values.length; row++) {
-    const slot = ((values[row] + 1) | 0) * numFolds + (folds ? folds[row] : 0)
-    slots[row] = slot
-    if (isKnown[slot] === 0) fresh.push(row)
-    isKnown[slot] = 1
-  }
+  const slots = slotsOf(values, numFolds, folds)
+  const fresh = markFresh(slots, isKnown)
   if (fresh.length > 0) {
     const codes = new Float64Array(fresh.map((row) => values[row]))
     const encoded = encodeRows({ ...column, values: codes }, fact, weights, folds && fresh.map((row) => folds[row]))
     for (const [at, own] of encoded.entries()) for (let i = 0; i < own.length; i++) outputs[at][slots[fresh[i]]] = own[i]
   }
-  return outputs.map((ofSlots) => {
-    const own = new Float64Array(slots.length)
-    for (let row = 0; row < own.length; row++) own[row] = ofSlots[slots[row]]
-    return own
-  })
+  return outputs.map((ofSlots) => valuesAt(ofSlots, slots))
+}
+
+function slotsOf(codes: Float64Array, numFolds: number, folds: ArrayLike<number> | undefined): Int32Array {
+  const slots = new Int32Array(codes.length)
+  for (let row = 0; row < codes.length; row++) slots[row] = ((codes[row] + 1) | 0) * numFolds + (folds ? folds[row] : 0)
+  return slots
+}
+
+/** Marks the slots as known, and returns the first row of each new one. */
+function markFresh(slots: Int32Array, isKnown: Uint8Array): number[] {
+  const fresh: number[] = []
+  for (let row = 0; row < slots.length; row++) {
+    if (isKnown[slots[row]] === 1) continue
+    fresh.push(row)
+    isKnown[slots[row]] = 1
+  }
+  return fresh
+}
+
+function valuesAt(ofSlots: Float64Array, slots: Int32Array): Float64Array {
+  const own = new Float64Array(slots.length)
+  for (let row = 0; row < own.length; row++) own[row] = ofSlots[slots[row]]
+  return own
 }

@@ -31,7 +31,7 @@ export function groupScores(trees: readonly Tree[], prior: Float64Array, x: Arra
   const groups = [isFloat64, ...addressesOf(values, categories), numGroups, d, sums.byteOffset] as const
   const scores = new Float64Array(rows * outputs)
   for (let first = 0; first < outputs; first += ofTree) {
-    for (let k = 0; k < ofTree; k++) for (let at = k; at < sums.length; at += ofTree) sums[at] = prior[first + k]
+    for (let k = 0; k < ofTree; k++) fillColumn(sums, k, ofTree, prior[first + k])
     for (let t = first; t < trees.length; t += outputs / ofTree) {
       const tree = trees[t]
       feature.set(tree.feature)
@@ -46,6 +46,10 @@ export function groupScores(trees: readonly Tree[], prior: Float64Array, x: Arra
   }
   close()
   return scores
+}
+
+function fillColumn(rows: Float64Array, column: number, width: number, value: number): void {
+  for (let at = column; at < rows.length; at += width) rows[at] = value
 }
 
 function layOutGroups(trees: readonly Tree[], rows: number, d: number, allocate: Allocate) {
