@@ -61,8 +61,7 @@ export class RowSet {
     const last = row >> 5
     if (last >= this.bits.length) return this.size
     let count = this.#before[Math.floor(last / indexWords)]
-    for (let at = last - (last % indexWords); at <= last; at++)
-      count += countBits(this.bits[at] & (at < last ? -1 : ~(-1 << (row & 31))))
+    for (let at = last - (last % indexWords); at <= last; at++) count += countBits(this.bits[at] & (at < last ? -1 : ~(-1 << (row & 31))))
     return count
   }
 

@@ -43,10 +43,11 @@ export function blockOfPieces(pieces: readonly Piece[], dtype: Table['dtype'], t
   return blockOf(write.finish())
 }
 
-/** Counts the non-zero values. */
-export function countFilled(pieces: readonly Piece[]): number {
+/** Counts the non-zero values. It may stop when it has found `enough`. */
+export function countFilled(pieces: readonly Piece[], enough = Number.POSITIVE_INFINITY): number {
   let filled = 0
   for (const piece of pieces) {
+    if (filled >= enough) break
     if ('places' in piece) for (let at = 0; at < piece.places.length; at++) filled += piece.places[at] < 0 ? 0 : 1
     else {
       const values = 'matrix' in piece ? piece.matrix : piece.values

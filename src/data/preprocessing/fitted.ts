@@ -124,7 +124,8 @@ export class Transformation {
     const whole = this.#atOnce()
     if (whole) return featuresOf(whole, this.#table.name)
     const first = this.#pieces(0, this.#blockRows)
-    const isSparse = sparseThreshold > 0 && countFilled(first) < sparseThreshold * this.#width * this.#blockRows
+    const leastDense = sparseThreshold * this.#width * this.#blockRows
+    const isSparse = countFilled(first, leastDense) < leastDense
     const write = (isSparse ? sparseWriter : denseWriter)(this.#table, this.#width)
     for (const { start, end } of cutRange({ start: 0, end: this.#table.rows }, this.#blockRows))
       write.add(start === 0 ? first : this.#pieces(start, end), start)

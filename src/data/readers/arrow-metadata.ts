@@ -3,8 +3,12 @@
  * @see Apache Arrow, format/File.fbs, Message.fbs and Schema.fbs
  */
 
+const typeIds = { union: 14, duration: 18 } as const
+
 /** Walks over the parts of a FlatBuffer. Every read beyond the bytes throws a `RangeError`. */
 export class Metadata {
+  /** Whether a checked column has durations. */
+  hasDurations = false
   readonly #view: DataView
   /** Each element of a list takes at least four bytes, so more elements mean a wrong length or a cycle. */
   #freeElements: number
@@ -64,8 +68,9 @@ export class Metadata {
   }
 
   #checkColumn(column: number): void {
-    const isUnion = this.#view.getUint8(this.#field(column, 2)) === 14
-    if (isUnion) this.#list(this.#field(column, 3), 1)
+    const type = this.#view.getUint8(this.#field(column, 2))
+    if (type === typeIds.duration) this.hasDurations = true
+    if (type === typeIds.union) this.#list(this.#field(column, 3), 1)
     this.#list(column, 6)
     for (const child of this.#list(column, 5)) this.#checkColumn(child)
   }
@@ -103,8 +108,14 @@ export const isArrowFile = (head: Uint8Array): boolean => Buffer.from(head.subar
 
 /** Returns the bytes of an Arrow file or stream. @throws {RangeError} if its metadata is damaged */
 export function checkedArrow<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
+  checkedMetadata(bytes)
+  return bytes
+}
+
+/** @throws {RangeError} if the metadata of an Arrow file or stream is damaged */
+export function checkedMetadata(bytes: Uint8Array): Metadata {
   const metadata = new Metadata(bytes)
   if (isArrowFile(bytes)) metadata.checkFile()
   else metadata.checkStream()
-  return bytes
+  return metadata
 }

@@ -9,7 +9,7 @@ import {
 import { parquetReadAsync } from 'hyparquet/src/read.js'
 import { assembleAsync } from 'hyparquet/src/rowgroup.js'
 import { flatten } from 'hyparquet/src/utils.js'
-import { checkedArrow } from './arrow-metadata.ts'
+import { checkedMetadata } from './arrow-metadata.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { CellBlock } from '../../base/kernels/cell-block.ts'
 import { ReservedMemory } from '../../base/kernels/kernel-memory.ts'
@@ -289,8 +289,11 @@ export function timeUnit({ converted_type: converted, logical_type: logical }: S
 export async function durationsIn({ key_value_metadata: notes, schema }: FileMetaData): Promise<ReadonlyMap<string, TimeUnit>> {
   const note = notes?.find(({ key }) => key === 'ARROW:schema')?.value
   if (note === undefined || !schema.some(({ type, logical_type: logical }) => type === 'INT64' && !logical)) return new Map()
+  const bytes = Buffer.from(note, 'base64')
+  // Loading the decoder takes each worker a tenth of a second.
+  if (!checkedMetadata(bytes).hasDurations) return new Map()
   const [{ tableFromIPC, Type }, { dayUnit }] = await Promise.all([import('@uwdata/flechette'), import('./arrow-columns.ts')])
-  const { fields } = tableFromIPC(checkedArrow(Buffer.from(note, 'base64'))).schema
+  const { fields } = tableFromIPC(bytes).schema
   return new Map(fields.flatMap(({ name, type }) => (type.typeId === Type.Duration ? [[name, dayUnit(type)!.unit]] : [])))
 }
 

@@ -40,11 +40,17 @@ function keeping(batches: Keeping['batches'], summarise: (split: Split<never>) =
       const tensor = rows[part]!
       const place = { worker: thisWorker.id, filed: thisWorker.store.keep(batch, index, { features: tensor }) }
       const kept = { batch, index, rows: rows.rows, isSparse: 'sparse' in tensor, place }
-      if (place.filed) rows = changeDataset(rows, { [part]: lazyTensor({ ...keptCopy(lazyOf(tensor)!, [kept]), recipe: undefined }) })
+      if (place.filed) rows = changeDataset(rows, { [part]: justKept(lazyOf(tensor)!, kept) })
       return place
     })
     return { index, places, summary: summarise({ ...split, rows } as Split<never>) }
   }
+}
+
+/** Sparse rows are read in the blocks in which they were written, which are usually large enough for the kernels. */
+function justKept(original: LazyRows, split: KeptSplit): Tensor {
+  const rows = keptCopy(original, [split])
+  return lazyTensor({ ...rows, blockRows: (split.isSparse ? original : rows).blockRows, recipe: undefined })
 }
 
 /** The rows of kept tensors as they were before. */

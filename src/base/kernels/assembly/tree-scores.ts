@@ -21,32 +21,48 @@ class Tree {
   open: usize
 }
 
-/** Writes the category of each value as a byte. */
+/** The categories of four float32 values. */
+@inline
+function fourCategories(values: v128): v128 {
+  // Adding 2²³ leaves a smaller integer in the low bits.
+  const codes = f32x4.add(f32x4.floor(values), f32x4.splat(8388608))
+  const isCategory = v128.and(f32x4.ge(values, f32x4.splat(0)), f32x4.lt(values, f32x4.splat(255)))
+  return v128.and(v128.or(codes, v128.not(isCategory)), i32x4.splat(NO_CATEGORY))
+}
+
+/** Writes the category of each value as a byte. `count` is a multiple of 8. */
 export function writeCategories(values: usize, isFloat64: bool, count: usize, into: usize): void {
-  for (let i: usize = 0; i < count; i++) {
-    const value = isFloat64 ? load<f64>(values + (i << 3)) : (load<f32>(values + (i << 2)) as f64)
-    store<u8>(into + i, value >= 0 && value < 255 ? (value as i32) : NO_CATEGORY)
-  }
+  if (isFloat64)
+    for (let i: usize = 0; i < count; i++) {
+      const value = load<f64>(values + (i << 3))
+      store<u8>(into + i, value >= 0 && value < 255 ? (value as i32) : NO_CATEGORY)
+    }
+  else
+    for (let i: usize = 0; i < count; i += 8, values += 32) {
+      const codes = i16x8.narrow_i32x4_s(fourCategories(v128.load(values)), fourCategories(v128.load(values, 16)))
+      v128.store64_lane(into + i, i8x16.narrow_i16x8_u(codes, codes), 0)
+    }
 }
 
 /** Neither comparison is true for a missing value. */
 @inline
-function compare<T>(isAbove: bool, at: usize, limits: v128): v128 {
-  return isAbove ? v128.gt<T>(v128.load(at), limits) : v128.le<T>(v128.load(at), limits)
+function compare<T>(isAbove: bool, values: v128, limits: v128): v128 {
+  return isAbove ? v128.gt<T>(values, limits) : v128.le<T>(values, limits)
 }
 
+/** Compares 64 bytes of values. Each gives a mask of a quarter of its size. */
 @inline
-function compareFour<T>(isAbove: bool, values: usize, first: usize, limits: v128): v128 {
-  const at = values + first * sizeof<T>()
-  const mask = compare<T>(isAbove, at, limits)
-  return sizeof<T>() == 4 ? mask : i16x8.narrow_i32x4_s(mask, compare<T>(isAbove, at + 16, limits))
+function compareLine<T>(isAbove: bool, at: usize, limits: v128): v128 {
+  const low = i16x8.narrow_i32x4_s(compare<T>(isAbove, v128.load(at), limits), compare<T>(isAbove, v128.load(at, 16), limits))
+  const high = i16x8.narrow_i32x4_s(compare<T>(isAbove, v128.load(at, 32), limits), compare<T>(isAbove, v128.load(at, 48), limits))
+  return i8x16.narrow_i16x8_s(low, high)
 }
 
 @inline
 function compareSixteen<T>(isAbove: bool, values: usize, first: usize, limits: v128): v128 {
-  const low = i16x8.narrow_i32x4_s(compareFour<T>(isAbove, values, first, limits), compareFour<T>(isAbove, values, first + 4, limits))
-  const high = i16x8.narrow_i32x4_s(compareFour<T>(isAbove, values, first + 8, limits), compareFour<T>(isAbove, values, first + 12, limits))
-  return i8x16.narrow_i16x8_s(low, high)
+  const at = values + first * sizeof<T>()
+  const mask = compareLine<T>(isAbove, at, limits)
+  return sizeof<T>() == 4 ? mask : i8x16.narrow_i16x8_s(mask, compareLine<T>(isAbove, at + 64, limits))
 }
 
 /** Of 16 rows, moves those that are at `node` to the child `yes` or `no`, as the mask says. */
@@ -81,7 +97,11 @@ function sweepNodes<T>(tree: Tree, numInner: i32, values: usize, categories: usi
       // The last bit tells where values go that are no category.
       const high = i8x16.replace_lane(v128.load(set, 16), 15, ((feature >> 24) & 128 | (load<u8>(set, 31) & 127)) as i8)
       const own = categories + ((column - OF_CATEGORIES) << 6)
-      for (let row = 0; row < 64; row += 16) descend(reached + row, node, areInSet(v128.load(own + row), v128.load(set), high), left, right)
+      const low = v128.load(set)
+      descend(reached, node, areInSet(v128.load(own), low, high), left, right)
+      descend(reached + 16, node, areInSet(v128.load(own, 16), low, high), left, right)
+      descend(reached + 32, node, areInSet(v128.load(own, 32), low, high), left, right)
+      descend(reached + 48, node, areInSet(v128.load(own, 48), low, high), left, right)
     } else if (feature < 0) descendByValue<T>(true, reached, node, values + (column << 6) * sizeof<T>(), limits, right, left)
     else descendByValue<T>(false, reached, node, values + (column << 6) * sizeof<T>(), limits, left, right)
   }

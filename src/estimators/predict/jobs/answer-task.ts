@@ -98,7 +98,7 @@ function blocksOf(item: Item, { answerer: { inputs } }: Opened, context: FileCon
   return withSide(plannedBlocks(item.plan, inputs as ColumnInputs, context), item.sidePlan && secondReader(item.sidePlan, context))
 }
 
-const [firstCollectedRows, collectedRows] = [2 ** 15, 2 ** 12]
+const [firstCollectedRows, collectedRows] = [2 ** 15, 2 ** 13]
 
 /**
  * Frees the arrays of finished blocks while that is cheap. They hardly fill the young generation, so V8 would leave them to full

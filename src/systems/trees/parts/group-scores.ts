@@ -73,8 +73,7 @@ function layOutGroups(trees: readonly Tree[], rows: number, d: number, allocate:
 
 /** Copies the rows `[n, d]` to `[groups, d, 64]`. */
 function fillGroups(x: ArrayLike<number>, d: number, groups: Values): void {
-  for (let row = 0; row * d < x.length; row++) {
-    const first = (row - (row % groupRows)) * d + (row % groupRows)
-    for (let column = 0; column < d; column++) groups[first + column * groupRows] = x[row * d + column]
-  }
+  for (let first = 0; first < x.length; first += groupRows * d)
+    for (let column = 0, end = Math.min(x.length, first + groupRows * d); column < d; column++)
+      for (let from = first + column, to = first + column * groupRows; from < end; from += d) groups[to++] = x[from]
 }
