@@ -71,7 +71,7 @@ it('leaves no bar', async () => {
 
 it('erases the bar before it prints predictions', async () => {
   const text = await inTerminal('predict', join(home, 'fit'), table)
-  expect(text).toContain('predict 0 bytes')
+  expect(text).toContain('predict ░')
   expect(screenOf(text).filter((line) => !/^((継続|解約),[\d.]+)?$/.test(line))).toEqual([])
 })
 

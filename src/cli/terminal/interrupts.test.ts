@@ -1,4 +1,4 @@
-import { EventEmitter } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { splitCounter } from '../../data/splits/progress.ts'
 import { watchInterrupts } from './interrupts.ts'
@@ -14,7 +14,7 @@ describe('watchInterrupts', () => {
     const lines: string[] = []
     const codes: number[] = []
     const emitter = new EventEmitter()
-    const interrupts = watchInterrupts(outputTo(lines), (code) => codes.push(code), emitter).listen('a checkpoint')
+    using interrupts = watchInterrupts(outputTo(lines), (code) => codes.push(code), emitter).listen('a checkpoint')
     expect(interrupts.signal.aborted).toBe(false)
     emitter.emit('SIGINT')
     expect(interrupts.signal.aborted).toBe(true)
@@ -29,9 +29,10 @@ describe('watchInterrupts', () => {
   it('exits if a command has nothing to save and does not stop by itself', async () => {
     const lines: string[] = []
     const emitter = new EventEmitter()
-    const ended = new Promise((resolve) => watchInterrupts(outputTo(lines), resolve, emitter).listen())
+    const ended = once(emitter, 'exit')
+    using _ = watchInterrupts(outputTo(lines), (code) => emitter.emit('exit', code), emitter).listen()
     emitter.emit('SIGINT', 'SIGINT')
-    expect(await ended).toBe(130)
+    expect(await ended).toEqual([130])
     expect(lines.at(-1)).toBe('tutti: interrupted\n')
   })
 
