@@ -73,7 +73,13 @@ function sharedSurvey(data: Dataset): Survey {
 }
 
 /** The rows that the driver may look at: a table in memory itself, or one sample of a large table, which all callers share. */
-export const rowsAtHand = (data: Dataset): Dataset => (lazyOf(data.features) ? withRows(data, sharedSurvey(data)) : data)
+export function rowsAtHand(data: Dataset): Dataset {
+  if (!lazyOf(data.features)) return data
+  const found = sharedSurvey(data)
+  if (!data.target || lazyOf(data.target)) return withRows(data, found)
+  // A target in memory may have changed since the survey.
+  return withRows(data, { ...found, target: takeOf(data.target, evenRows(data.rows, found.features.shape[0])) })
+}
 
 /** The smallest and the largest finite value of each column of dense rows. All rows are read, because a sample would miss the extremes. */
 export function rangesOf(data: Dataset): (readonly [low: number, high: number])[] {
