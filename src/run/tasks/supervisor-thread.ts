@@ -9,6 +9,8 @@ const data = workerData as SupervisorData
 const fail = (error: unknown): void => sendUp(data, { type: 'failed', error: errorToJSON(error) })
 // A blocked caller would not see the end of this thread.
 process.on('uncaughtException', fail)
+// The first ring shows that this thread runs, even if it must then wait for hosts.
+Atomics.add(data.bell, 0, 1)
 forwardWarnings((text) => sendUp(data, { type: 'warning', text }))
 
 const crew = data.settings.fabric === 'threads' ? threadCrew(data) : import('./mpi-crew.ts').then(({ MpiCrew }) => new MpiCrew(data))

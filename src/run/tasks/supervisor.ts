@@ -1,11 +1,14 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { beforeExitNow } from '../../base/before-exit.ts'
-import { errorToJSON } from '../../base/errors.ts'
+import { errorToJSON, TransportError } from '../../base/errors.ts'
 import { processState } from '../../base/memory/once-a-process.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import type { FromSupervisor, Settings, SupervisorData, ToSupervisor } from './messages.ts'
 
 /** Maximum time that the end of the program waits for the workers, in ms. */
 const leaveMs = 1000
+/** Maximum time that a blocked caller waits for the supervisor thread to start, in ms. */
+const startMs = 60_000
 
 const sharedWord = (): Int32Array => new Int32Array(new SharedArrayBuffer(4))
 
@@ -17,6 +20,8 @@ export class Supervisor {
   readonly #port: MessagePort
   readonly #thread: Worker
   readonly #exited: Promise<unknown>
+  readonly #fail: (error: unknown) => void
+  #waitedMs = 0
 
   constructor(settings: Settings, receive: (message: FromSupervisor) => void) {
     const { port1, port2 } = new MessageChannel()
@@ -24,7 +29,8 @@ export class Supervisor {
     // Create the shared state of `onceAProcess` first, so that the new threads inherit it.
     processState()
     this.#thread = new Worker(new URL('./supervisor-thread.js', import.meta.url), { workerData, transferList: [port2], execArgv: [] })
-    this.#thread.on('error', (error) => receive({ type: 'failed', error: errorToJSON(error) })).unref()
+    this.#fail = (error) => receive({ type: 'failed', error: errorToJSON(error) })
+    this.#thread.on('error', this.#fail).unref()
     this.#port = port1
     this.listen(port1, receive)
     const stopNow = (): void => {
@@ -61,6 +67,15 @@ export class Supervisor {
     let count = 0
     for (const port of this.#listeners.keys()) count += this.#deliver(port)
     if (count === 0) Atomics.wait(this.#bell, 0, rung, timeoutMs)
+    if (Atomics.load(this.#bell, 0) === 0) this.#requireStart(timeoutMs)
+  }
+
+  /** Node reports a thread that fails to load only through the event loop, so a blocked caller would wait forever. */
+  #requireStart(waitedMs: number): void {
+    this.#waitedMs += waitedMs
+    if (this.#waitedMs < startMs) return
+    const fix = 'check NODE_OPTIONS and the installation, or use one worker'
+    this.#fail(new TransportError(faultText('workers: a thread did not start', `an answer within ${startMs / 1000} s`, 'none', fix)))
   }
 
   /** Resolves when all workers have ended. */
