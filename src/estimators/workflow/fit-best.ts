@@ -86,13 +86,10 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
     search: { ...found, facts },
     async refit() {
       const need = (seconds * parts.all.rows) / parts.train.rows
-      // The forecast of the time can be wrong. On a large table, the held-out rows add little, unless they are the latest ones.
-      const isLate = plan.large && isInTime && parts.rule.kind !== 'last' && !keepsLimit(limit, clock.seconds, need)
-      if (!isLate) return await fitChosen(choice, parts.all, parts.weights?.forFit.all, how, listener)
-      listener.onNote(
-        `minutes: the model is not fitted again on all rows, because that needs about ${formatSeconds(need)} (raise --minutes)`,
-      )
-      return scored
+      // The forecast of the time can be wrong.
+      if (plan.large && isInTime && !keepsLimit(limit, clock.seconds, need))
+        listener.onNote(`minutes: the fit on all rows needs about ${formatSeconds(need)}, which exceeds the limit (--no-refit skips it)`)
+      return await fitChosen(choice, parts.all, parts.weights?.forFit.all, how, listener)
     },
   }
 }

@@ -76,12 +76,7 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   clock.enter('summarise')
   // After a failure, the model that was scored stays in the file.
   const { judged, model, failure } = await inStages(stages, listener, options.signal)
-  const fitted = {
-    ...judged,
-    model: model ?? judged.scored,
-    modelRows: (model && model !== judged.scored ? parts.all : parts.train).rows,
-    failure,
-  }
+  const fitted = { ...judged, model: model ?? judged.scored, modelRows: (model ? parts.all : parts.train).rows, failure }
   clock.enter('report')
   const files = folder?.finish(fitted)
   const times = clock.times()

@@ -91,7 +91,7 @@ export interface Candidate {
   readonly search?: Found & { readonly facts: object }
   /** The encoder of `embed`. */
   readonly encoder?: Origin | undefined
-  /** Fits the same model on all rows, or returns `scored` if there is no time for that. */
+  /** Fits the same model on all rows. */
   refit(): Promise<Pipeline>
 }
 
