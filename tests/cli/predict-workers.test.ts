@@ -71,6 +71,16 @@ it.each(['parts', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet'])('gives the same 
   expect(await results('--workers', '2')).toEqual(whole)
 })
 
+it.each([0, 2000])('applies the decimal comma of record %i to the later splits', async (first) => {
+  // Alone, 3,200 would be read as 3200.
+  const xAt = (row: number): string => (row === first ? '2,5' : row < 4096 ? '7' : '3,200')
+  writeFileSync('commas.jsonl', jsonl(Array.from({ length: 4800 }, (_, row) => ({ x: xAt(row), town: 'Bonn' }))))
+  const whole = await predict('commas.jsonl')
+  expect(whole.stdout).toMatch(/\nno,.*\n$/)
+  useSplits()
+  expect(await predict('commas.jsonl', '--workers', '2')).toEqual(whole)
+})
+
 it('joins the pieces of a compressed JSON list, in the same way for any number of workers', async () => {
   useSplits()
   for (const workers of [1, 2]) await predictFile(model, 'rows.csv', `${workers}.json.gz`, { keep: ['id'], workers, onNote() {} })

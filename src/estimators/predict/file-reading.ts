@@ -1,4 +1,5 @@
 import { present } from '../../base/present.ts'
+import type { CellFormats } from '../../data/preprocessing/cell-formats.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import type { Block } from '../../nn/inference/answerer.ts'
@@ -29,6 +30,8 @@ export interface FileContext extends ReadContext {
   readonly notes: RowNotes
   /** For a split: the number of rows before it, in its table and in its file. */
   readonly before?: { readonly inTable: number; readonly inFile: number } | undefined
+  /** For a split of records: their formats, which its rows may decide further. */
+  readonly formats?: CellFormats | undefined
   /** Receives a guess about the file as soon as it is made. */
   readonly onGuess?: (line: string) => void
 }

@@ -83,6 +83,6 @@ export function recordBlocks(
   { given, decided }: RecordFormats,
   context: FileContext,
 ): AsyncGenerator<Block> {
-  const formats = new CellFormats(given, decided)
+  const formats = context.formats ?? new CellFormats(given, decided)
   return mapRecords(path, blockRowsFor(inputs.width), context, (records) => readRows(inputs, records, context.notes, formats))
 }

@@ -1,6 +1,8 @@
 /** The work that `predict` and `evaluate` share on a worker: it reads an item, predicts its blocks, and collects the notes. */
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../../base/abort.ts'
+import { present } from '../../../base/present.ts'
+import { CellFormats } from '../../../data/preprocessing/cell-formats.ts'
 import type { NoteCounts } from '../../../data/preprocessing/row-notes.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import type { FileSplit } from '../../../data/readers/splits/file-split.ts'
@@ -12,6 +14,7 @@ import { inWhole } from '../../../nn/inference/read-rows.ts'
 import { type FilePlan, plannedBlocks } from '../file-blocks.ts'
 import type { FileContext } from '../file-reading.ts'
 import type { Opened } from '../open-answerer.ts'
+import type { FormatsOfSplit } from './decided-formats.ts'
 import { receivedBlock, type SentBlock } from './sent-block.ts'
 import { receiveModel, type SentModel } from './sent-model.ts'
 import { secondReader, type SideBlock, type SidePlan, withSide } from './side-columns.ts'
@@ -57,6 +60,7 @@ export interface ItemResult<Made> {
   readonly rows: number
   readonly notes: NoteCounts
   readonly guesses: readonly string[]
+  readonly formats?: FormatsOfSplit | undefined
 }
 
 export type AnswerTask<Input, Made> = ItemTask<Input & ModelInput, Item, SplitOutcome<ItemResult<Made>>>
@@ -73,7 +77,9 @@ export async function startAnswering<Made>(
   async function handle(item: Item, outer: ReadContext): Promise<ItemResult<Made>> {
     const notes = notesFor(answerer)
     const guesses: string[] = []
-    const context = { ...outer, notes, before: item.before, onGuess: (line: string) => guesses.push(line) }
+    const known = 'plan' in item && item.plan.kind === 'records' ? item.plan.formats : undefined
+    const formats = known && new CellFormats(known.given, known.decided)
+    const context = { ...outer, ...present({ formats }), notes, before: item.before, onGuess: (line: string) => guesses.push(line) }
     let rows = 0
     async function* answered(): AsyncGenerator<Answered> {
       for await (const { block, side } of blocksOf(item, opened, context)) {
@@ -87,7 +93,13 @@ export async function startAnswering<Made>(
       }
     }
     const made = await make(answered(), item, opened)
-    return { made, rows, notes: notes.counts(), guesses }
+    return {
+      made,
+      rows,
+      notes: notes.counts(),
+      guesses,
+      formats: formats && { path: item.path, before: known.decided, after: formats.decided },
+    }
   }
   return async (item) =>
     'plan' in item ? readSplit(item, (context) => handle(item, context)) : { value: await handle(item, {}), lines: 0, isMiscut: false }

@@ -13,6 +13,7 @@ import { type AnswerOptions, notesFor } from '../../../nn/inference/answerer.ts'
 import type { FileContext } from '../file-reading.ts'
 import type { Opened } from '../open-answerer.ts'
 import type { AnswerTask, BlockItem, ItemResult, ModelInput, SplitItem } from './answer-task.ts'
+import { DecidedFormats } from './decided-formats.ts'
 import { sentBlock } from './sent-block.ts'
 import { offerModel } from './sent-model.ts'
 import type { Source } from './sources.ts'
@@ -111,17 +112,20 @@ export class RowJob implements AsyncDisposable {
     const advance = this.#progressOf('predict', splits)
     let inFile = 0
     const rowsBefore = ({ path, pieces }: SplitItem) => ({ inTable: this.rowsOf.get(path) ?? 0, inFile: pieces[0].start > 0 ? inFile : 0 })
+    const decided = new DecidedFormats()
+    // A new note about a line needs the true number of that line.
+    const hasNewCause = (said: readonly string[]) => said.map(causeOf).some((cause) => cause !== undefined && !this.#said.has(cause))
     const steering = {
       exact: (split: SplitItem) => ({ ...split, before: rowsBefore(split) }),
-      // A new note about a line needs the true number of that line.
-      accepts: ({ notes }: ItemResult<Made>) => notes.said.map(causeOf).every((cause) => cause === undefined || this.#said.has(cause)),
+      accepts: ({ notes, formats }: ItemResult<Made>) => !hasNewCause(notes.said) && decided.wereKnown(formats),
     }
     // Workers would run ahead through a whole array, and their results would fill the memory of the driver.
-    const run = (batch: readonly SplitItem[]) => workers.run(task, whole, batch.values(), { signal: this.#options.signal })
+    const run = (batch: readonly SplitItem[]) => workers.run(task, whole, decided.addedTo(batch), { signal: this.#options.signal })
     for await (const { split, value } of runSplits(run, splits, steering)) {
       const before = rowsBefore(split)
       this.rowsOf.set(split.path, before.inTable + value.rows)
       inFile = before.inFile + value.rows
+      decided.add(value.formats)
       yield value
       advance(split)
     }
