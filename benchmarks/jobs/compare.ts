@@ -65,11 +65,11 @@ function rowOf(job: Job, peer: Side, ours: readonly Outcome[], theirs: readonly 
 
 /** @param watch - Is called ten times a second with the id of the process */
 export async function runJob(side: Side, job: Job, signal: AbortSignal, watch?: (pid: number) => void): Promise<Outcome> {
-  const [program, ...args] = side.command(job)
+  const start = ([program, ...args]: readonly string[]) => promisify(execFile)(program!, args, { signal, maxBuffer: 2 ** 26 })
   const started = performance.now()
-  const running = promisify(execFile)(program!, args, { signal, maxBuffer: 2 ** 26 })
+  const running = start(side.command(job))
   const timer = watch && setInterval(() => watch(running.child.pid!), 100)
-  const { stdout } = await running.finally(() => clearInterval(timer))
+  const [{ stdout }] = await Promise.all([running, side.beside && start(side.beside(job))]).finally(() => clearInterval(timer))
   const seconds = (performance.now() - started) / 1000
   return { seconds, accuracy: job.kind === 'predict' ? undefined : (JSON.parse(stdout) as Outcome).accuracy }
 }

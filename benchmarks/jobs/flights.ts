@@ -1,7 +1,7 @@
 /** The flights against Python, and two cores against one. */
 import type { BenchContext, BenchRow } from 'tutti/bench'
 import { compare } from './compare.ts'
-import { lightGbm, oneCore, scikitLearn } from './sides.ts'
+import { lightGbm, oneCore, scikitLearn, twoApart } from './sides.ts'
 import { flights } from './tables.ts'
 
 export { threads } from './compare.ts'
@@ -9,8 +9,8 @@ export { versions } from './python.ts'
 
 export function run(context: BenchContext): AsyncGenerator<BenchRow> {
   return compare(context, flights(context), {
-    logistic: [scikitLearn, oneCore],
-    boosting: [lightGbm, oneCore],
-    predict: [lightGbm, oneCore],
+    logistic: [scikitLearn, oneCore, twoApart],
+    boosting: [lightGbm, oneCore, twoApart],
+    predict: [lightGbm, oneCore, twoApart],
   })
 }

@@ -20,6 +20,8 @@ export interface Side {
   /** Says what to install, if the side cannot run. */
   missing(): string | undefined
   command(job: Job): readonly string[]
+  /** A command that runs at the same time. */
+  beside?(job: Job): readonly string[]
 }
 
 const estimators = {
@@ -31,21 +33,24 @@ const estimators = {
 const has = (program: string, flag: string): boolean => spawnSync(program, [flag]).status === 0
 const canPin = existsSync('/proc/self/status') && has('taskset', '--version')
 
-/** Keeps a command on the first cores that this process may use, so that its helper threads get no others. */
-function pinned(cores: number, command: readonly string[]): readonly string[] {
+const bothCores = [0, 1]
+
+/** Keeps a command and its helper threads on some cores. @param cores - Their positions among those that this process may use */
+function pinned(cores: readonly number[], command: readonly string[]): readonly string[] {
   if (!canPin) return command
   const ranges = /Cpus_allowed_list:\s*(\S+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!.split(',')
   const allowed = ranges.flatMap((range) => {
     const [first = 0, last = first] = range.split('-').map(Number)
     return Array.from({ length: last - first + 1 }, (_, at) => first + at)
   })
-  return ['taskset', '-c', allowed.slice(0, cores).join(), ...command]
+  return ['taskset', '-c', cores.map((at) => allowed[at % allowed.length]).join(), ...command]
 }
 
-function tuttiCommand({ kind, table, dir, out }: Job, cores: number, fabric = 'threads'): readonly string[] {
+function tuttiCommand({ kind, table, dir, out }: Job, cores: readonly number[], fabric = 'threads'): readonly string[] {
+  const suffix = cores.includes(0) ? '' : '-beside'
   const args =
     kind === 'predict'
-      ? ['predict', join(out, 'boosting'), table.path, '-o', join(out, 'tutti.parquet')]
+      ? ['predict', join(out, 'boosting'), table.path, '-o', join(out, `tutti${suffix}.parquet`)]
       : [
           'fit',
           table.path,
@@ -57,26 +62,29 @@ function tuttiCommand({ kind, table, dir, out }: Job, cores: number, fabric = 't
           '--force',
           '--json',
           '--out',
-          join(out, kind),
+          join(out, kind + suffix),
         ]
-  return pinned(cores, [process.execPath, join(dir, '../../dist/cli/main.js'), ...args, '--fabric', fabric, '--workers', `${cores}`])
+  return pinned(cores, [process.execPath, join(dir, '../../dist/cli/main.js'), ...args, '--fabric', fabric, '--workers', `${cores.length}`])
 }
 
 const pythonCommand = (script: string, { kind, table, dir, out }: Job): readonly string[] =>
-  pinned(2, [python, join(dir, 'peers', script), kind, JSON.stringify(table), out])
+  pinned(bothCores, [python, join(dir, 'peers', script), kind, JSON.stringify(table), out])
 
-export const tutti: Side = { name: 'tutti', missing: () => undefined, command: (job) => tuttiCommand(job, 2) }
+export const tutti: Side = { name: 'tutti', missing: () => undefined, command: (job) => tuttiCommand(job, bothCores) }
 
 export const oneCore: Side = {
   name: 'tutti on one core',
   missing: () => (canPin ? undefined : 'needs Linux with taskset'),
-  command: (job) => tuttiCommand(job, 1),
+  command: (job) => tuttiCommand(job, [0]),
 }
+
+/** Two independent commands show what the machine allows, because its cores may share their caches or their arithmetic units. */
+export const twoApart: Side = { ...oneCore, name: 'two such commands at once', beside: (job) => tuttiCommand(job, [1]) }
 
 export const onMpi: Side = {
   name: 'tutti on MPI',
   missing: () => (canPin && has('mpirun', '--version') ? undefined : 'needs Linux with taskset and Open MPI'),
-  command: (job) => tuttiCommand(job, 2, 'mpi'),
+  command: (job) => tuttiCommand(job, bothCores, 'mpi'),
 }
 
 const pandasWith = (library: string): Side => ({
