@@ -11,6 +11,7 @@ import { unreadable } from '../readers/parquet.ts'
 import type { CellBlock } from './cell-blocks.ts'
 import type { Column } from './columns.ts'
 import { type Cells, mapCells } from './cells.ts'
+import { timestampText } from './timestamp-text.ts'
 import type { FilePiece } from '../readers/splits/file-split.ts'
 import { cutRange } from '../disk/lazy-tensor.ts'
 
@@ -26,14 +27,6 @@ function blockOf(names: readonly string[], columns: readonly Decoded[], rows: nu
     return convert ? mapCells(cells, (value) => (value === null || value === undefined ? null : convert(value as never))) : cells
   }
   return { names, rows, cellsAt, typeAt: (at) => ({ type: columns[at].type, schema: columns[at].schema }) }
-}
-
-/** Databases write "never" as a count that no date can show, so such a count stays as it is. */
-function timestampText(count: bigint, digits: number): string | bigint {
-  const unit = 10n ** BigInt(digits)
-  const fraction = ((count % unit) + unit) % unit
-  const seconds = new Date(1000 * Number((count - fraction) / unit)).toJSON() as string | null
-  return seconds?.replace('.000Z', fraction === 0n ? '' : `.${String(fraction).padStart(digits, '0')}`) ?? count
 }
 
 const parsers = {
