@@ -30,11 +30,15 @@ export function flagOf(word: string): number | undefined {
   return truthOf(word) ?? (/^[01](\.0+)?$/.test(word) ? Number(word) : undefined)
 }
 
-/** Gives booleans one spelling, if the distinct words have several for one value, or mix them with 0 and 1. Other words stay as they are. */
-export function withOneSpelling(words: readonly string[]): readonly string[] {
+/**
+ * Gives booleans one spelling, if the distinct words have several for one value, or mix them with 0 and 1. Other words stay as they are.
+ * @param order - The first spelling in this order is chosen
+ */
+export function withOneSpelling(words: readonly string[], order: 'given' | 'sorted' = 'given'): readonly string[] {
   if (!words.every((word) => flagOf(word) !== undefined)) return words
   const booleans = words.filter((word) => truthOf(word) !== undefined)
   if (booleans.length === 0) return words
+  if (order === 'sorted') booleans.sort()
   const style = truths[truthOf(booleans[0])!].indexOf(booleans[0])
   return words.map((word) => booleans.find((each) => truthOf(each) === flagOf(word)) ?? truths[flagOf(word)!][style])
 }

@@ -39,6 +39,8 @@ export interface FeatureFacts {
   readonly notes: readonly Assumption[]
 }
 
+/** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
+export const sortedRows = 1000
 /** A column with this many distinct texts is examined before all rows are read, because it may contain timestamps or ids. */
 export const manyTexts = 2 ** 18
 /** A column of ids is rejected early in a table with more rows. */
@@ -98,7 +100,8 @@ export function mayBeDates(column: number, { perhapsDates, literals }: TableColu
 }
 
 /** Describes a feature based on the rows read so far. */
-export function factsOf({ column, codes, isClosed, settled }: Feature, columns: TableColumns, options: SelectingOptions): FeatureFacts {
+export function factsOf(feature: Feature, columns: TableColumns, options: SelectingOptions, rows: number): FeatureFacts {
+  const { column, codes, isClosed, settled } = feature
   if (settled) return settled
   const { dates, perhapsDates, literals, names } = columns
   const texts = codes?.texts
@@ -114,7 +117,9 @@ export function factsOf({ column, codes, isClosed, settled }: Feature, columns: 
   if (found?.days) return { numbers: found.days, words: undefined, date: found.order, notes }
   // A model matches the spellings of its new rows itself.
   const isExact = literals.has(column) || options.markers !== undefined
-  return { ...sorted(isExact ? texts : withOneSpelling(texts)), date: undefined, notes }
+  // After `sortCodes`, the order of the texts depends on where blocks and splits end, so it must not decide the spelling.
+  const order = rows < sortedRows ? 'given' : 'sorted'
+  return { ...sorted(isExact ? texts : withOneSpelling(texts, order)), date: undefined, notes }
 }
 
 /** A note for each feature that has lost digits. */

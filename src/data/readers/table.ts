@@ -11,15 +11,13 @@ import { Strays, unreadableField } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
 import { missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
-import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
+import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes, sortedRows } from './table-feature.ts'
 import type { MergedTexts } from './merged-texts.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
 import { hasGrades, tableDataset, type TableFindings } from './table-dataset.ts'
 import type { SplitReader } from './splits/table-plan.ts'
 import { valueReader } from '../disk/blocks.ts'
 
-/** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
-export const sortedRows = 1000
 /** Fewer records are added one by one. */
 const leastRun = 16
 
@@ -177,7 +175,7 @@ export class Table {
 
   /** Returns the dataset, with its categories numbered in sorted order. */
   finish(assumed: readonly Assumption[]): Dataset {
-    const facts = this.#features.map((feature) => factsOf(feature, this.#columns, this.#options))
+    const facts = this.#features.map((feature) => factsOf(feature, this.#columns, this.#options, this.rows))
     const labelled = this.label.rows > 0 ? this.label.finish(hasGrades(this.#columns)) : undefined
     const features = this.finishFeatures(facts)
     return tableDataset(this.findings, { facts, features, valueAt: valueReader(features), ...labelled }, assumed)
@@ -193,7 +191,7 @@ export class Table {
     this.#judgedRows = 2 * this.rows
     for (const feature of this.#features) {
       if (!this.#columns.perhapsDates.has(feature.column) || (feature.codes?.size ?? 0) < manyTexts / 2) continue
-      const facts = factsOf(feature, this.#columns, this.#options)
+      const facts = factsOf(feature, this.#columns, this.#options, this.rows)
       if (!facts.date) continue
       feature.settled = { ...facts, codedRows: this.rows, texts: feature.codes!.texts }
       feature.codes = undefined

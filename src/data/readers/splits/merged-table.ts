@@ -7,14 +7,13 @@ import { joinNotes, type LineNotes, listNotes } from '../line-notes.ts'
 import { MergedTexts } from '../merged-texts.ts'
 import { hasGrades, tableDataset, type TableFindings } from '../table-dataset.ts'
 import { CategoryLimit, factsOf, type FeatureFacts, manyTexts } from '../table-feature.ts'
-import { sortedRows, Table } from '../table.ts'
+import { Table } from '../table.ts'
 import type { FileSplit } from './file-split.ts'
 import type { TablePlan } from './table-plan.ts'
 import type { SplitSummary, TableItem } from './table-split.ts'
 import { MergedCategories } from './merged-categories.ts'
 import { copiedRows } from '../../disk/blocks.ts'
 import { columnOf } from '../../rows/views.ts'
-import { flagOf } from '../../spellings.ts'
 
 /** Thrown if the splits were read in ways that do not fit together. With `task`, they will fit after another reading. */
 export class Mismatch extends Error {
@@ -67,10 +66,7 @@ export class MergedTable {
   add(split: FileSplit, kept: KeptSplit, summary: SplitSummary): void {
     const { findings } = this
     const own: MergedSplit = { kept, item: summary.item, places: new Map(), orders: new Map(), labels: this.#addLabels(summary) }
-    const isBeforeSort = this.rows + summary.rows < sortedRows && this.#plan.rows >= sortedRows
     for (const [at, { texts, order }] of summary.features) {
-      // A single reader sorts its first categories, which decides between `TRUE` and `true`.
-      if (isBeforeSort && texts.every((text) => flagOf(text) !== undefined)) this.#categories[at]!.add(texts.toSorted(), summary.rows)
       const places = this.#categories[at]!.add(texts, summary.rows)
       if (order) own.orders.set(at, order)
       else own.places.set(at, places)
@@ -88,7 +84,7 @@ export class MergedTable {
   /** Decides the categories and the orders of dates. */
   facts(): FeatureFacts[] {
     const { features, columns, options } = this.findings
-    return features.map((feature) => factsOf(feature, columns, options))
+    return features.map((feature) => factsOf(feature, columns, options, this.rows))
   }
 
   finish(facts: readonly FeatureFacts[]): Dataset {

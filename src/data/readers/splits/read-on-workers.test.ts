@@ -34,8 +34,7 @@ const features: Columns = {
   marked: (row) => (row > 1500 && row % 400 === 0 ? '-' : draw(row, 90) + 0.5),
   zip: (row) => (row === 2700 ? 'SW1A' : 10_000 + draw(row, 30)),
   late: (row) => (row < 2200 ? null : `new ${row % 3}`),
-  // Both spellings occur early, because the name of a boolean otherwise depends on the size of the reader's first block.
-  flag: (row) => (row % 100 < 50 || row > 2000 ? ['true', 'false'] : ['TRUE', 'FALSE'])[row % 2],
+  flag: (row) => (row < 1700 ? ['true', 'false'] : ['TRUE', 'FALSE'])[row % 2],
   day: (row) => `${iso(row).slice(8, 10)}/03/2024`,
   clock: (row) => `${iso(row).slice(8, 10)}/03/2024 ${iso(row).slice(11, 16)}`,
   stamp: (row) => iso(row).replace('Z', row < 2400 ? '+01:00' : '+02:00'),
@@ -127,6 +126,20 @@ it('equals the single reader for random tables and options', async () => {
     expect(inSplits).toEqual(alone)
   })
   await fc.assert(isEqual, { numRuns: 12 })
+})
+
+it.each([
+  ['csv', [], {}, ['FALSE', 'TRUE']],
+  ['csv', [1100], {}, ['FALSE', 'TRUE']],
+  ['groups.parquet', [], { guessTypes: true }, ['FALSE', 'TRUE']],
+  ['csv', [], { skipRows: 1300, rows: 900 }, ['false', 'true']],
+])('chooses the same spelling of booleans in %s with the parts %j and %j', async (format, cuts, options, spellings) => {
+  const { alone, inSplits } = await bothWays(write(format, { flag: features['flag'], y: targets['rising'] }, cuts), {
+    ...usual,
+    ...options,
+  })
+  expect(inSplits).toEqual(alone)
+  expect((inSplits as Pick<Dataset, 'categories'>).categories).toContainEqual(spellings)
 })
 
 it('skips whole splits, and stops inside one', async () => {

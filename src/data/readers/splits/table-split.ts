@@ -153,7 +153,7 @@ function codesOf({ column, codes, isClosed, settled }: Feature, table: Table, or
     const dates = order ? datesInOrder(texts, order) : guessDates(texts, options, columns.names?.[column])
     return dates ? { numbers: dates.days, summary: { order: dates.order, texts: decisiveDates(texts, dates) } } : { summary: { texts } }
   }
-  // The first spelling of a boolean becomes its name.
+  // In a short table, the first spelling of a boolean becomes its name.
   if (texts.length > mostSorted || texts.every((text) => flagOf(text) !== undefined)) return { summary: { texts } }
   const { words, numbers } = sorted(texts)
   return { numbers, summary: { texts: words } }
