@@ -13,8 +13,11 @@ export interface Tensor<D extends DType = DType> {
 /** The dtypes of features. A model with int32 input reads them as ids and never normalises them. Other models read them as numbers. */
 export type FeatureDType = 'float32' | 'uint8' | 'float64' | 'int32'
 
-/** The type that the user gave to a column, with the reader option of the same name. It overrides every guess. `autofit` adds `serial`. */
-export type DeclaredType = 'numeric' | 'categorical' | 'text' | 'serial'
+/**
+ * The type that the user gave to a column, with the reader option of the same name. It overrides every guess. `autofit` adds `serial`, and
+ * commands add `id` for ids whose texts they have not kept.
+ */
+export type DeclaredType = 'numeric' | 'categorical' | 'text' | 'serial' | 'id'
 
 /** The dtypes of targets. */
 export type TargetDType = 'int32' | 'float32' | 'float64'

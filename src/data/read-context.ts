@@ -21,6 +21,8 @@ export interface ReadContext {
   readonly split?: OpenSplit
   /** Lets these workers read a large table. @internal */
   readonly tableWorkers?: TableWorkers
+  /** Lets those workers drop the texts of ids, except in the named columns. @internal */
+  readonly dropsIds?: { readonly except: readonly string[] } | undefined
 }
 
 /**

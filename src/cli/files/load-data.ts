@@ -12,6 +12,7 @@ import { localPath, noteRowsRead } from './local-copies.ts'
 import { showLoading } from './show-loading.ts'
 import { present } from '../../base/present.ts'
 import { withoutWarnings } from '../../base/warn.ts'
+import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 
 /** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
@@ -66,6 +67,8 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly isRepeated?: boolean
   /** The flags that choose the workers for a large table (default: this thread reads it). */
   readonly readBy?: RunSettings
+  /** Set if the automatic preprocessing follows, which drops ids. It lists the columns that the command's own flags use. */
+  readonly usedColumns?: readonly string[] | undefined
   /** For a pretrained model: how its images are resized. */
   readonly image?: ImageResize | undefined
 }
@@ -101,7 +104,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   }
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
   const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
-  const workers = readBy && (await workersOf(readBy))
+  const workers = readBy && { ...(await workersOf(readBy)), dropsIds: idRule(settings) }
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }, workers), check)
   const dataset = await showLoading(output, basename(path), async (onProgress) => {
     const read = await readFile(path, options, { onProgress, ...workers })
@@ -111,6 +114,13 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   })
   if (!settings.isRepeated) noteRowsRead(path, dataset.rows, output)
   return dataset
+}
+
+/** Older runs keep their ids, because the fingerprint of their rows includes them. */
+function idRule({ usedColumns, isUntyped, fixesColumns, readBy = {} }: FileSettings): ReadContext['dropsIds'] {
+  if (!usedColumns || isUntyped || fixesColumns) return undefined
+  const groups = [parseSplit(readBy.split), readBy.partition].flatMap((rule) => (rule && 'column' in rule ? String(rule.column) : []))
+  return { except: [...usedColumns, ...groups] }
 }
 
 async function workersOf(flags: RunSettings): Promise<ReadContext> {

@@ -40,7 +40,11 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
   const [texts, others] = [placesOf(true), placesOf(false)]
   // Categories are not stored for columns that are only vectorised as text, or for unused columns with very many ids.
   const isDropped = ({ words }: ColumnInfo, at: number) => words && !others.has(at) && (texts.has(at) || words.length > mostUnusedWords)
-  return table.columns.map((column, at) => (isDropped(column, at) ? { ...column, words: [] } : column))
+  return table.columns.map((column, at) => {
+    const { declared, ...plain } = column
+    if (declared === 'id') return { ...plain, words: [] }
+    return isDropped(column, at) ? { ...column, words: [] } : column
+  })
 }
 
 /** Fits the steps of a part that follow `done`. Until a step has combined them, the columns are read one at a time. */

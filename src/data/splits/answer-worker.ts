@@ -6,6 +6,7 @@ import type { RowRange } from '../rows/row-numbers.ts'
 import { afterMoves, batchNamed } from './batches.ts'
 import type { Part } from './kept-split.ts'
 import { sendRows } from './kept-tensor.ts'
+import { answerTexts, type TextsQuestion } from './sent-once.ts'
 
 /** Asks for bytes `[start, end)` of a scratch file. */
 export interface BytesQuestion extends RowRange {
@@ -22,9 +23,10 @@ export interface RowsQuestion extends RowRange {
 /** Bytes of one answer of the driver. */
 export const answerBytes = 2 ** 21
 
-/** Answers the questions about the driver's own files. */
+/** Answers the questions about the driver's own files and categories. */
 export function answerAtOnce(question: unknown): unknown {
   if (isFileQuestion(question)) return answerFileQuestion(question)
+  if ('list' in (question as object)) return answerTexts(question as TextsQuestion)
   const { name, start, end } = question as BytesQuestion
   const file = ScratchFile.named(name)
   if (!file) throw new ProtocolError(`data: a worker asked for rows that the driver no longer has — expected ${name} to be open`)

@@ -9,6 +9,7 @@ import { callingThread } from './calling-thread.ts'
 import { workersOfRows } from './holders.ts'
 import { splitCounter } from './progress.ts'
 import { rangeOf } from './range-of.ts'
+import { withoutLongLists } from './sent-once.ts'
 import type { PassInput, PassItem } from './split-runner.ts'
 import { splitStarts } from './split-starts.ts'
 import { addressOf } from './start-task.ts'
@@ -124,7 +125,7 @@ function sentCall(
   const slice = (tensor: Tensor | undefined, range: RowRange) => (tensor && !lazyOf(tensor)?.recipe ? copiedRows(tensor, range) : undefined)
   const sent = items.map((item) => ({ ...item, target: slice(target, item), beside: slice(beside, item) }))
   const places = sharesFiles(workersOfRows(dataset)!) ? undefined : items.map(({ index }) => workerOf(pass.features, index))
-  return [runner, pass, sent, { signal, places }]
+  return [runner, withoutLongLists(pass), sent, { signal, places }]
 }
 
 /** The worker that has a split, or −1. */

@@ -7,6 +7,7 @@ import type { RowRange } from '../rows/row-numbers.ts'
 import { type WithMoves, withMoves } from './batches.ts'
 import { RecipeFollower } from './follow-recipe.ts'
 import { rangeOf } from './range-of.ts'
+import { type ShortPass, withLongLists } from './sent-once.ts'
 import { startTask } from './start-task.ts'
 import type { ItemTask, TaskAddress } from './task.ts'
 import { thisWorker } from './this-worker.ts'
@@ -29,8 +30,9 @@ export interface PassItem extends RowRange {
   readonly beside?: Tensor | undefined
 }
 
-export const runSplit: Pick<ItemTask<PassInput, PassItem, WithMoves<unknown>>, 'start'> = {
-  async start(pass) {
+export const runSplit: Pick<ItemTask<ShortPass, PassItem, WithMoves<unknown>>, 'start'> = {
+  async start(short) {
+    const pass = await withLongLists(short)
     const summarise = await startTask(pass.task, pass.input)
     const follower = new RecipeFollower({ ask: thisWorker.ask!, store: thisWorker.store })
     return async ({ index, own, start, end, ...sent }) => {

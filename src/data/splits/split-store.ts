@@ -21,6 +21,7 @@ class Shelf {
   readonly filed = new Map<number, FiledSplit>()
   /** The splits that are in memory, because the disk had no room. */
   readonly held = new Map<number, SplitTensors>()
+  readonly textLists: (readonly string[])[] = []
   read: ReturnType<typeof startTask> | undefined
 }
 
@@ -86,6 +87,11 @@ export class SplitStore {
   takeReadAgain(): readonly KeptSplit[] {
     for (const { batch, index } of this.#readAgain) this.#shelves.get(batch.id)?.held.delete(index)
     return this.#readAgain.splice(0)
+  }
+
+  /** The long lists of categories that this thread has fetched for a batch. The caller adds to them. */
+  textLists(batch: string): (readonly string[])[] {
+    return this.#shelf({ id: batch }).textLists
   }
 
   free(batch: string): void {

@@ -3,6 +3,7 @@ import type { Dataset } from '../../../data/dataset.ts'
 import { isTable } from '../../../data/is-table.ts'
 import { isSparse } from '../../../data/sparse.ts'
 import { ConfigError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Embedded } from '../../../data/preprocessing/automatic.ts'
 import { embeddedOf } from '../../../data/preprocessing/embedding/embed-ahead.ts'
@@ -36,6 +37,8 @@ export async function loadForFit(
   const listed = await loadListed(from, settings, output, check)
   const unlabelled = classes.classes && takesUnlabelled(classes.classes.prototype as object) ? 'keep' : 'drop'
   const fixesColumns = Object.entries(options.set ?? {}).some(([name, value]) => columnOptions.test(name) && typeof value === 'object')
+  // A recommender learns from ids.
+  const usedColumns = id === 'als' ? undefined : [options.weight ?? [], options.embedColumns ?? []].flat()
   // Without a target to predict, all columns are features unless `--target` is given.
   const data =
     listed ??
@@ -48,7 +51,8 @@ export async function loadForFit(
         fixesColumns,
         isUntyped,
         isLegacy: isLegacyFit(resume),
-        readBy: settings,
+        readBy: { ...settings, ...present({ split: options.split }) },
+        usedColumns,
       },
       output,
       check,

@@ -282,7 +282,8 @@ async function loadOwn(settings: RunSettings, system: AnySystem | undefined, out
   const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
   const unlabelled = learnsFromUnlabelled(system) ? 'keep' : 'drop'
   const fixesColumns = typeof options.model !== 'string'
-  const read = await readFeatures(path, { ...settings, unlabelled, fixesColumns, readBy: settings }, output, async (sample, factor) => {
+  const reading = { ...settings, unlabelled, fixesColumns, readBy: settings, usedColumns: [] } as const
+  const read = await readFeatures(path, reading, output, async (sample, factor) => {
     const { workload, data } = tableWorkload(await withTestRows(sample, settings), options)
     return check(workload, data, factor)
   })

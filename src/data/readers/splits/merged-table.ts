@@ -2,12 +2,14 @@ import type { Dataset, Tensor } from '../../dataset.ts'
 import type { DateOrder } from '../../dates/date-order.ts'
 import type { KeptSplit } from '../../splits/kept-split.ts'
 import { keptTensor } from '../../splits/kept-tensor.ts'
+import { sendOnce } from '../../splits/sent-once.ts'
 import type { LabelColumn } from '../label-column.ts'
 import { joinNotes, type LineNotes, listNotes } from '../line-notes.ts'
 import { MergedTexts } from '../merged-texts.ts'
 import { hasGrades, tableDataset, type TableFindings } from '../table-dataset.ts'
 import { CategoryLimit, factsOf, type FeatureFacts, manyTexts } from '../table-feature.ts'
 import { Table } from '../table.ts'
+import { factsIfIds, type IdSample, joinSamples } from './dropped-ids.ts'
 import type { FileSplit } from './file-split.ts'
 import type { TablePlan } from './table-plan.ts'
 import type { SplitSummary, TableItem } from './table-split.ts'
@@ -22,6 +24,16 @@ export class Mismatch extends Error {
   constructor(reason: string, task?: Mismatch['task']) {
     super(reason)
     this.task = task
+  }
+}
+
+/** Thrown if some splits have dropped the texts of these columns, although the whole table has no ids there. */
+export class FalseIds extends Error {
+  readonly columns: readonly number[]
+
+  constructor(columns: readonly number[]) {
+    super('some columns only seemed to have ids')
+    this.columns = columns
   }
 }
 
@@ -49,6 +61,7 @@ export class MergedTable {
   readonly #limit: CategoryLimit
   readonly #categories: readonly (MergedCategories | undefined)[]
   readonly #labelPlaces = new Map<string, number>()
+  readonly #ids = new Map<number, IdSample>()
   #notes: LineNotes
 
   constructor(plan: TablePlan) {
@@ -66,9 +79,10 @@ export class MergedTable {
   add(split: FileSplit, kept: KeptSplit, summary: SplitSummary): void {
     const { findings } = this
     const own: MergedSplit = { kept, item: summary.item, places: new Map(), orders: new Map(), labels: this.#addLabels(summary) }
-    for (const [at, { texts, order }] of summary.features) {
+    for (const [at, { texts, order, ids }] of summary.features) {
       const places = this.#categories[at]!.add(texts, summary.rows)
-      if (order) own.orders.set(at, order)
+      if (ids) this.#ids.set(at, joinSamples(ids, this.#ids.get(at)))
+      else if (order) own.orders.set(at, order)
       else own.places.set(at, places)
     }
     for (const at of summary.rounded) findings.features[at].isRounded = true
@@ -81,15 +95,21 @@ export class MergedTable {
     if (this.rows >= manyTexts) this.#limit.forecast(this.rows, this.#plan.rows)
   }
 
-  /** Decides the categories and the orders of dates. */
+  /** Decides the categories and the orders of dates. @throws {FalseIds} */
   facts(): FeatureFacts[] {
     const { features, columns, options } = this.findings
-    return features.map((feature) => factsOf(feature, columns, options, this.rows))
+    const facts = features.map((feature, at) => {
+      const ids = this.#ids.get(at)
+      return ids ? factsIfIds(ids, feature.codes!.texts, this.rows) : factsOf(feature, columns, options, this.rows)
+    })
+    if (facts.every((own) => own !== undefined)) return facts
+    throw new FalseIds(features.filter((_, at) => !facts[at]).map(({ column }) => column))
   }
 
   finish(facts: readonly FeatureFacts[]): Dataset {
     const { columns, options } = this.findings
     const kept = this.splits.map((split) => split.kept)
+    for (const { words } of facts) if (words) sendOnce(kept[0].batch, words)
     const recodings = this.splits.map(({ places }) => recoding(facts.map(({ numbers }, at) => finalCodes(places.get(at), numbers))))
     const features = keptTensor(kept, 'features', { dtype: options.dtype!, shape: [this.rows, facts.length] }, recodings)
     const rows = { facts, features, valueAt: leadingValues(features), ...(columns.roles.includes('label') && this.#labelled(kept)) }

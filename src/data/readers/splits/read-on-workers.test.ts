@@ -9,6 +9,8 @@ import { tempFolder } from '../../../../tests/temp-folder.ts'
 import { word } from '../../../base/rng.ts'
 import type { Dataset } from '../../dataset.ts'
 import { lazyOf } from '../../disk/lazy-tensor.ts'
+import { columnKinds } from '../../preprocessing/column-kinds.ts'
+import { tableOf } from '../../preprocessing/table.ts'
 import type { CsvOptions } from '../csv-options.ts'
 import { readFile as readAlone } from '../read-file.ts'
 import { readFile } from './worker-options.ts'
@@ -140,6 +142,38 @@ it.each([
   })
   expect(inSplits).toEqual(alone)
   expect((inSplits as Pick<Dataset, 'categories'>).categories).toContainEqual(spellings)
+})
+
+async function withoutIds(path: string, except: string[] = [], options: CsvOptions = {}): Promise<Dataset> {
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', String(Math.floor(sourceBytes(path) / 2.5)))
+  return await readFile(path, { ...usual, ...options }, { dropsIds: { except } })
+}
+
+it.each(['csv', 'jsonl', 'parquet'])('drops the texts of ids in %s, with the same notes', async (format) => {
+  const path = write(format, { key: features['key'], city: features['city'], y: targets['rising'] }, [numRows - 5])
+  const [whole, table] = [await readAlone(path, usual), await withoutIds(path)]
+  const at = table.featureNames!.indexOf('key')
+  expect(table.categories).toEqual(whole.categories!.with(at, ['(id)']))
+  expect(new Set(tableOf(table).read(at, 0, numRows))).toEqual(new Set([0]))
+  expect(table.assumed).toEqual(whole.assumed)
+  expect(columnKinds(tableOf(table))).toEqual(columnKinds(tableOf(whole)))
+})
+
+it('keeps the texts that a model or the caller may use', async () => {
+  const path = write('csv', {
+    repeatsInOtherSplits: (row) => `c${row % 2700}`,
+    endsEarly: (row) => (row < 2000 ? `c${row}` : null),
+    sentence: (row) => `this is row ${row}`,
+    parts: (row) => `${['red', 'green', 'blue'][draw(row, 3)]}-${row}`,
+    needed: features['key'],
+    declared: features['key'],
+    key: features['key'],
+    y: targets['rising'],
+  })
+  const options = { categorical: ['declared'] }
+  const [whole, table] = [await readAlone(path, { ...usual, ...options }), await withoutIds(path, ['needed'], options)]
+  expect(table.categories).toEqual(whole.categories!.with(-1, ['(id)']))
+  expect((await withoutIds(path, ['7'], options)).hash).toBe(whole.hash)
 })
 
 it('skips whole splits, and stops inside one', async () => {

@@ -7,6 +7,7 @@ import type { Dataset } from '../../dataset.ts'
 import type { DateOrder } from '../../dates/date-order.ts'
 import { requireRowCount } from '../../disk/row-writer.ts'
 import type { ReadContext } from '../../read-context.ts'
+import { freeBatch } from '../../splits/batches.ts'
 import { readSplits } from '../../splits/read-splits.ts'
 import type { TaskWorkers } from '../../splits/task.ts'
 import { joinKeys, type Keys, lateKey } from '../json.ts'
@@ -14,9 +15,10 @@ import { noNumber } from '../label-column.ts'
 import type { Parts } from '../parts.ts'
 import { nameOfColumn } from '../table-columns.ts'
 import { plainColumns } from '../table-dataset.ts'
+import { possibleIds } from './dropped-ids.ts'
 import { bytesOfSplit, type FileSplit } from './file-split.ts'
 import { splitFiles } from './list-splits.ts'
-import { MergedTable, Mismatch } from './merged-table.ts'
+import { FalseIds, MergedTable, Mismatch } from './merged-table.ts'
 import { requireRoomOnWorkers } from './room-on-workers.ts'
 import { runSplits, type Steering } from './run-splits.ts'
 import type { TablePlan } from './table-plan.ts'
@@ -41,7 +43,11 @@ export async function readOnWorkers(table: PlannedTable, sizeBytes: number): Pro
   if (!splits || splits.length < 2) return undefined
   const what = `${basename(plan.columns.path)}, about ${grouped(plan.rows)} rows`
   if (!parts.needsRoom) await requireRoomOnWorkers(workers, sizeBytes, what, context.signal)
-  return await readOrGiveBack({ ...table, splits })
+  return await readOrGiveBack({
+    ...table,
+    splits,
+    plan: { ...plan, possibleIds: context.dropsIds && possibleIds(plan, context.dropsIds.except) },
+  })
 }
 
 async function readOrGiveBack(job: Job): Promise<Dataset | undefined> {
@@ -59,6 +65,11 @@ async function readOrGiveBack(job: Job): Promise<Dataset | undefined> {
     return dataset
   } catch (error) {
     parts.restart()
+    if (error instanceof FalseIds) {
+      for (const { kept } of merged.splits) freeBatch(kept.batch.id)
+      const others = plan.possibleIds!.filter((column) => !error.columns.includes(column))
+      return await readOrGiveBack({ ...job, plan: { ...plan, possibleIds: others } })
+    }
     const isWordOfClass = error instanceof DataError && error.details['expected'] === noNumber && merged.label.hasClasses
     if (!isWordOfClass && !(error instanceof Mismatch)) throw error
     const task = error instanceof Mismatch ? error.task : 'classification'

@@ -15,6 +15,7 @@ import type { Stray } from '../strays.ts'
 import type { TableFindings } from '../table-dataset.ts'
 import { type Feature, type FeatureFacts, mayBeDates } from '../table-feature.ts'
 import type { Table } from '../table.ts'
+import { type IdSample, sampleIfIds } from './dropped-ids.ts'
 import { type FileSplit, filesOf } from './file-split.ts'
 import { readSplit, type SplitOutcome } from './run-splits.ts'
 import { datesInOrder, decisiveDates, guessDates } from './split-dates.ts'
@@ -42,6 +43,8 @@ export interface FeatureSummary {
   readonly texts: readonly string[]
   /** Set if the rows have days instead of codes. `texts` is then a sample. */
   readonly order?: DateOrder
+  /** Set if the rows had ids. `texts` is then empty. */
+  readonly ids?: IdSample
 }
 
 /** Everything that the driver needs to know about the rows of a split. */
@@ -124,7 +127,7 @@ class SummarisingReader implements SplitReader {
     const { findings, rows, label } = table
     const { features, strays, merged, missingCount, unlabelledCount } = findings
     const { allCounts: counts, doubts } = this.#parts
-    const coded = features.map((feature, at) => codesOf(feature, table, this.#input.orders?.[at]))
+    const coded = features.map((feature, at) => codesOfIds(feature, this.plan, rows) ?? codesOf(feature, table, this.#input.orders?.[at]))
     const { target, texts: labels } = label.finishPart()
     this.#summary = {
       ...{ item: this.#item, rows, counts, missingCount, unlabelledCount, labels, notes, doubts },
@@ -139,6 +142,12 @@ class SummarisingReader implements SplitReader {
 }
 
 type Codes = Pick<FeatureFacts, 'numbers' | 'codedRows'> & { readonly summary?: FeatureSummary }
+
+function codesOfIds({ column, codes, isClosed }: Feature, { possibleIds, columns }: TablePlan, rows: number): Codes | undefined {
+  if (!codes || isClosed || !possibleIds?.includes(column)) return undefined
+  const ids = sampleIfIds(columns.names?.[column] ?? '', codes.texts, rows)
+  return ids && { numbers: new Float64Array(codes.size), summary: { texts: [], ids } }
+}
 
 function codesOf({ column, codes, isClosed, settled }: Feature, table: Table, order: DateOrder | undefined): Codes {
   if (settled) {
