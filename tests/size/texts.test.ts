@@ -39,9 +39,10 @@ it('fit never gets the ids, and learns from the texts', async () => {
   expect(predicted.stderr).not.toContain('order_id')
 })
 
-it.each([
-  `${fit} --split by:order_id --out groups`,
-  'run --data orders.csv --target late --steps 3 --split by:order_id --out network',
-])('%s tells the ids apart', slow, async (line) => {
-  await run(line)
-})
+it.each([`${fit} --split by:order_id --out groups`, 'run --data orders.csv --target late --steps 3 --split by:order_id --out network'])(
+  '%s tells the ids apart',
+  slow,
+  async (line) => {
+    await run(line)
+  },
+)

@@ -305,10 +305,11 @@ function asWords(own: ColumnInfo, column: ColumnInfo): MatchedWords {
 function matchWords(own: readonly string[], column: ColumnInfo): MatchedWords {
   const known = column.words!
   const [numbers, missing] = [numbersOfWords(known), missingOf(column)]
+  const longest = Math.max(...missing.map(({ length }) => length))
   let coder: ReturnType<typeof categoryCoder> | undefined
   const codes = own.map((word, code) => {
     // A model does not list free texts, so they keep their codes.
-    if (known.length === 0) return missing.includes(word) ? Number.NaN : code
+    if (known.length === 0) return word.length <= longest && missing.includes(word) ? Number.NaN : code
     if (numbers.has(word)) return numbers.get(word)!
     coder ??= categoryCoder(column)
     return coder.ofText(word)

@@ -48,25 +48,38 @@ function weighTerms(texts: readonly string[], codes: Float64Array, { terms, idf 
   const { binary = false, sublinearTf = false, norm = 'l2' } = options
   const placesIn = termFinder(terms, options)
   const starts = new Int32Array(codes.length + 1)
-  const [found, columns, values] = [new GrowableArray('int32'), new GrowableArray('int32'), new GrowableArray('float64')]
+  const [columns, values] = [new GrowableArray('int32'), new GrowableArray('float64')]
+  const lengths = new Float64Array(codes.length)
   for (let row = 0; row < codes.length; row++) {
     const code = codes[row]
-    found.truncate(0)
-    for (const place of Number.isNaN(code) ? [] : placesIn(texts[code])) if (place >= 0) found.push(place)
-    const sorted = found.view().sort()
+    const sorted = ascending(Number.isNaN(code) ? [] : placesIn(texts[code]))
     let length = 0
     for (let at = 0, next = 0; at < sorted.length; at = next) {
       while (next < sorted.length && sorted[next] === sorted[at]) next++
+      if (sorted[at] < 0) continue
       const times = binary ? 1 : next - at
-      const value = (sublinearTf ? 1 + Math.log(times) : times) * (idf ? idf[sorted[at]] : 1)
+      const value = (sublinearTf && times > 1 ? 1 + Math.log(times) : times) * (idf ? idf[sorted[at]] : 1)
       length += norm === 'l1' ? value : value * value
       columns.push(sorted[at])
       values.push(value)
     }
     starts[row + 1] = columns.length
-    if (norm === null) continue
-    const [all, whole] = [values.view(), norm === 'l1' ? length : Math.sqrt(length)]
-    for (let at = starts[row]; at < all.length; at++) all[at] /= whole
+    lengths[row] = norm === 'l1' ? length : Math.sqrt(length)
   }
-  return { width: terms.length, starts, columns: columns.toArray(), values: values.toArray() }
+  const all = values.toArray()
+  if (norm !== null)
+    for (let row = 0; row < codes.length; row++) for (let at = starts[row]; at < starts[row + 1]; at++) all[at] /= lengths[row]
+  return { width: terms.length, starts, columns: columns.toArray(), values: all }
+}
+
+/** Sorts a list, and may change it. For a few numbers, insertion is faster than the built-in sort. */
+function ascending(numbers: number[]): ArrayLike<number> {
+  if (numbers.length > 40) return new Int32Array(numbers).sort()
+  for (let next = 1; next < numbers.length; next++) {
+    const number = numbers[next]
+    let at = next
+    for (; at > 0 && numbers[at - 1] > number; at--) numbers[at] = numbers[at - 1]
+    numbers[at] = number
+  }
+  return numbers
 }

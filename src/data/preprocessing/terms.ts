@@ -1,6 +1,7 @@
 /** Splits texts into terms, and chooses the terms of a vocabulary. */
 import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { AsciiTokens } from './ascii-tokens.ts'
 import { type Learning, type Summaries, summaryOf } from './passes/pass.ts'
 import type { LearnedColumn } from './rule.ts'
 import { remembered } from './remembered.ts'
@@ -73,6 +74,15 @@ export function termsIn(text: string, options: Weighting): string[] {
   return words.concat(sequences(all, 2, 2, ' ').filter((_, at) => startsUnspaced.test(all[at]) && startsUnspaced.test(all[at + 1])))
 }
 
+const tokensOf = remembered((_numbering: object) => new AsciiTokens({ letter: /\w/, shortest: 2 }))
+
+/** Returns a function that numbers the {@link termsIn} a text. @param numbering - The object that decides the results of `numberOf` */
+function termNumberer(numbering: object, numberOf: (term: string) => number, options: Weighting): (text: string) => number[] {
+  const { analyzer = 'word', ngramRange: [, most] = [1, 1], stopWords, lowercase = true } = options
+  const tokens = lowercase && most === 1 && !stopWords && !analyzer.startsWith('char') && tokensOf(numbering)
+  return (text) => (tokens && !beyondAscii.test(text) ? tokens.numbersIn(text, numberOf) : termsIn(text, options).map(numberOf))
+}
+
 function sequences(units: readonly string[], fewest: number, most: number, separator: string): string[] {
   const terms: string[] = []
   for (let at = 0; at < units.length; at++)
@@ -107,10 +117,11 @@ export class TermCounter {
   /** Splits each text once, however many rows have it. @param ofTexts - Receives the terms of the first texts */
   add(texts: readonly string[], { values: codes, counts }: Summaries['counts'], options: Weighting, ofTexts?: TermsOfTexts): void {
     const { inTexts, inAll } = this.counts
+    const numbersIn = termNumberer(this, (term) => this.#numberOf(term), options)
     let size = 0
     for (const [at, code] of codes.entries()) {
       if (Number.isNaN(code)) continue
-      const own = termsIn(texts[code], options).map((term) => this.#numberOf(term))
+      const own = numbersIn(texts[code])
       for (const number of own) {
         inAll[number] += counts[at]
         if (this.#lastText[number] !== code) inTexts[number] += counts[at]
@@ -163,11 +174,10 @@ const placesOfTerms = remembered((terms: readonly string[]): ReadonlyMap<string,
 /** Returns a function that gives the position in `terms` of each term of a text, or −1 for an unknown term. */
 export function termFinder(terms: readonly string[], options: Weighting): (text: string) => number[] {
   const last = lastFit?.deref()
+  const placesIn = termNumberer(terms, (term) => placesOfTerms(terms).get(term) ?? -1, options)
   return (text) => {
     const known = last?.terms === terms ? last.ofTexts.get(text) : undefined
-    if (known) return known.map((number) => last!.places[number])
-    const places = placesOfTerms(terms)
-    return termsIn(text, options).map((term) => places.get(term) ?? -1)
+    return known ? known.map((number) => last!.places[number]) : placesIn(text)
   }
 }
 

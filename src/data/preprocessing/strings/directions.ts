@@ -43,19 +43,19 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
 
   /** Fits one model in each lane. The last lane has `rarity`. */
   const solve = (models: readonly Moments[]): Float64Array[] => {
-    const [lanes, duals] = [gramLanes(), new Float64Array(models.length * squares.length)]
+    const [lanes, states] = [gramLanes(), statesOf(models)]
     const { values } = lanes
     lanes.load([...Array<undefined>(numLanes - 1), rarity], rarity.length)
     for (const order of orders)
       for (const text of order) {
         const grams = gramsAt(rows, text)
         lanes.sum(grams)
-        for (let lane = 0, at = text * models.length; lane < models.length; lane++, at++) {
-          const { counts, means } = models[lane]
-          const slack = alpha / counts[text]
-          const step =
-            counts[text] === 0 ? 0 : (means[text] - values[lane] * rows.scales[text] - slack * duals[at]) / (squares[text] + slack)
-          duals[at] += step
+        for (let lane = 0, at = 3 * text * models.length; lane < models.length; lane++, at += 3) {
+          const count = states[at]
+          const slack = alpha / count
+          const residual = states[at + 1] - values[lane] * rows.scales[text] - slack * states[at + 2]
+          const step = count === 0 ? 0 : residual / (squares[text] + slack)
+          states[at + 2] += step
           values[lane] = step * rows.scales[text]
         }
         values[numLanes - 1] = 0
@@ -81,6 +81,19 @@ export function ridgeFitter(rows: Grams, rarity: Float64Array, texts: Int32Array
     if (isNoise(scores, standard, target)) for (const numbers of [weights, scores, ...ofFolds]) numbers.fill(0)
     return { weights, scores, ofFolds: target.counts ? ofFolds : [] }
   }
+}
+
+/** The count, the mean and the dual variable of each text in each model. Texts are visited at random, so their numbers lie together. */
+function statesOf(models: readonly Moments[]): Float64Array {
+  const numTexts = models[0].counts.length
+  const states = new Float64Array(3 * models.length * numTexts)
+  for (let text = 0, at = 0; text < numTexts; text++)
+    for (const { counts, means } of models) {
+      states[at] = counts[text]
+      states[at + 1] = means[text]
+      at += 3
+    }
+  return states
 }
 
 /** Whether the correlation of the scores with the standardised target may be chance. */

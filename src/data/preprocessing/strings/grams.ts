@@ -4,14 +4,15 @@
  *     Oslo  →  start o s l o end  →  start, start o, start o s, …, o, o s, o s l, …
  */
 import { GrowableArray } from '../../growable-array.ts'
+import { AsciiTokens, type TokenForm } from '../ascii-tokens.ts'
 import { remembered } from '../remembered.ts'
 import { type ColumnInfo, missingTexts } from '../table.ts'
 import { beyondAscii, matchesOf, spacedLetter } from '../terms.ts'
 
-/** The pattern of a token, a faster one for ASCII text, and the most tokens in an n-gram. A character includes its combining marks. */
+/** The pattern of a token, and the most tokens in an n-gram. A character includes its combining marks. */
 export const analyzers = {
-  char: { pattern: '\\P{M}\\p{M}*', ascii: undefined, longest: 4 },
-  word: { pattern: `(?:${spacedLetter}\\p{M}*)+|[^ \\t\\r\\n]\\p{M}*`, ascii: /[a-z]+|[^ \t\r\n]/g, longest: 2 },
+  char: { pattern: '\\P{M}\\p{M}*', longest: 4 },
+  word: { pattern: `(?:${spacedLetter}\\p{M}*)+|[^ \\t\\r\\n]\\p{M}*`, longest: 2 },
 } as const
 
 export type Analyzer = keyof typeof analyzers
@@ -30,30 +31,34 @@ export interface Grams {
   readonly scales: Float64Array
 }
 
-function tokensIn(text: string, analyzer: Analyzer): string | readonly string[] {
-  const { pattern, ascii } = analyzers[analyzer]
-  if (beyondAscii.test(text)) return matchesOf(pattern, text.normalize()).map((token) => token.toLowerCase())
-  return ascii ? (text.toLowerCase().match(ascii) ?? []) : text.toLowerCase()
-}
+/** The tokens of the analyzer `word` in ASCII text. */
+export const asciiForm: TokenForm = { letter: /[a-z]/, shortest: 1, sign: /[^ \t\r\n]/ }
+const asciiTokensOf = remembered((_ids: object) => new AsciiTokens(asciiForm))
 
 /** @param ids - The number of each token. New tokens are added until it has `mostTokens`. */
 export function hashGrams(texts: readonly string[], analyzer: Analyzer, ids: Map<string, number>, mostTokens = 0): Grams {
-  const { longest } = analyzers[analyzer]
+  const { pattern, longest } = analyzers[analyzer]
   const add = (token: string): number => (ids.size < mostTokens ? ids.set(token, tokenIds.first + ids.size).get(token)! : tokenIds.unknown)
   const idOf = (token: string): number => ids.get(token) ?? add(token)
+  const words = analyzer === 'word' && asciiTokensOf(ids)
+  /** The numbers of the tokens, or a text whose characters are the tokens. */
+  const tokensIn = (text: string): string | readonly number[] => {
+    if (beyondAscii.test(text)) return matchesOf(pattern, text.normalize()).map((token) => idOf(token.toLowerCase()))
+    return words ? words.numbersIn(text, idOf) : text.toLowerCase()
+  }
   const [starts, scales] = [new Int32Array(texts.length + 1), new Float64Array(texts.length)]
   const expected = texts.reduce((sum, { length }) => sum + longest * (2 + (analyzer === 'char' ? length : length >> 2)), 0)
   const grams = new GrowableArray('int32', Math.min(expected, 2 ** 26))
   const ofAscii: number[] = Array(128).fill(0)
   let [own, hashes] = [new Int32Array(0), new Int32Array(0)]
   for (let text = 0; text < texts.length; text++) {
-    const tokens = tokensIn(texts[text], analyzer)
+    const tokens = tokensIn(texts[text])
     const length = tokens.length + 2
     if (own.length < length) [own, hashes] = [new Int32Array(length), new Int32Array(longest * length)]
     own[0] = tokenIds.start
     if (typeof tokens === 'string')
       for (let at = 0; at < tokens.length; at++) own[at + 1] = ofAscii[tokens.charCodeAt(at)] ||= idOf(tokens[at])
-    else for (let at = 0; at < tokens.length; at++) own[at + 1] = idOf(tokens[at])
+    else for (let at = 0; at < tokens.length; at++) own[at + 1] = tokens[at]
     own[length - 1] = tokenIds.end
     grams.append(hashSequences(own, length, longest, hashes))
     starts[text + 1] = grams.length
