@@ -17,6 +17,8 @@ const muchBytes = 2 ** 26
 
 /** Idle threads that wait for the next run. Loading the package in a new thread takes longer than many runs do. */
 const resting = new Map<Worker, NodeJS.Timeout>()
+/** The idle threads of each run that is being planned. They do not expire, because a large table takes long to prepare. */
+const reserved = new Set<readonly Worker[]>()
 /** The environment variables that each thread started with. A thread keeps its own copy. */
 const settings = new WeakMap<Worker, string>()
 
@@ -57,7 +59,14 @@ export function startThreadsAhead(count: number): AsyncDisposable {
   })
   // If a thread cannot start, the run tries again and reports the error.
   const settled = Promise.allSettled(loading)
-  return { [Symbol.asyncDispose]: async () => void (await settled) }
+  const own = usableThreads().slice(0, count)
+  reserved.add(own)
+  return {
+    async [Symbol.asyncDispose]() {
+      reserved.delete(own)
+      await settled
+    },
+  }
 }
 
 /** Ends the idle threads that have another environment, because they would take the places of useful ones. Returns the others, oldest first. */
@@ -86,11 +95,16 @@ export function restThread(worker: Worker, seen: readonly (Segment | undefined)[
   if (resting.size >= Math.max(fewThreads(), availableCores())) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)
-  resting.set(worker, setTimeout(dismiss, restMs(), worker).unref())
+  resting.set(worker, setTimeout(expire, restMs(), worker).unref())
   // An idle thread must not keep the program alive, and its errors are ignored.
   worker.unref()
   worker.on('error', forget).on('exit', forget)
   return true
+}
+
+function expire(worker: Worker): void {
+  if ([...reserved].some((threads) => threads.includes(worker))) resting.get(worker)?.refresh()
+  else dismiss(worker)
 }
 
 function dismiss(worker: Worker): void {
