@@ -43,6 +43,12 @@ describe('the commands', slow, () => {
     expect(readFileSync(at('run/report.html'), 'utf8')).not.toContain('<title><b>')
   })
 
+  it('record the time of each stage', () => {
+    expect(result.stages.map(({ name }) => name).join()).toBe('start,read,prepare,search,score,second fit,report')
+    expect(JSON.parse(readFileSync(at('run/summary.json'), 'utf8')).stages).toEqual(result.stages)
+    expect(readFileSync(at('run/report.html'), 'utf8')).toContain('Time of each stage')
+  })
+
   it('continue a trend with trees, at very different scales', async () => {
     const rows = await (await load(at('run'), { kind: 'forecaster' })).forecast()
     expect(JSON.parse(await printed('predict', at('run'), '--json')).predictions).toEqual(rows)

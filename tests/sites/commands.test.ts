@@ -100,6 +100,7 @@ describe('with running sites', slow, () => {
       system: 'diloco',
       fabric: 'sites',
       steps: 150,
+      stages: ['start', 'read', 'prepare', 'train', 'score', 'report'].map((name) => ({ name })),
       score: { name: 'accuracy', on: 'test' },
     })
     const scored = await tutti('evaluate', out, table[1], '--out', join(root, 'scored'), '--json')

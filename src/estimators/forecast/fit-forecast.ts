@@ -24,6 +24,7 @@ import { forecastImage, largestOf, reportOf } from './report.ts'
 import { type Errors, type ForecastScores, judge } from './scores.ts'
 import { forModels } from './setup.ts'
 import { rollingFolds } from './windows.ts'
+import { StageClock, type StageTime } from '../../base/stage-clock.ts'
 
 /** The result of `autofit` for a forecast. */
 export interface ForecastResult extends ForecastScores {
@@ -35,6 +36,8 @@ export interface ForecastResult extends ForecastScores {
   readonly skipped: readonly { readonly name: string; readonly reason: string }[]
   /** Remarks about the rows, such as gaps, short series and unused columns. */
   readonly notes: readonly string[]
+  /** The time of each stage of the fit. */
+  readonly stages: readonly StageTime[]
 }
 
 type Options = ForecastOptions & Pick<WorkflowOptions, 'flags'>
@@ -51,26 +54,33 @@ export async function fitForecast(
   listener: Listener,
 ): Promise<{ result: ForecastResult; file?: FittedFile }> {
   requireConsistent(options)
+  const clock = listener.clock ?? new StageClock('prepare')
+  clock.enter('prepare')
   const parts = divided(await readTable(table, options), options)
   const dir = options.out ?? options.resume
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, { ...options, metric: undefined }, listener)
   using record = dir === undefined ? undefined : new ForecastRecord(dir, table, options, parts.metric, (text) => listener.onNote(text))
   folder?.begin()
   try {
-    const stages = { ...stagesOf(parts, contestOf(parts, options, listener, record)), rows: { train: table.rows, all: table.rows }, folder }
+    clock.enter('search')
+    const contest = contestOf(parts, options, listener, record)
+    const stages = { ...stagesOf(parts, contest, clock), rows: { train: table.rows, all: table.rows }, folder }
     const { judged, model, failure } = await inStages(stages, listener, options.signal)
     if (!model) throw failure
     const { facts, setup, tested } = judged
-    if (!folder) return { result: { model, ...facts } }
+    if (!folder) return { result: { model, ...facts, stages: clock.times() } }
+    clock.enter('report')
     const charted = nextSteps(largestOf(parts.given), setup.horizon, setup, () => {})
     const [future, count] = [await model.assumed(charted.all, charted.open), parts.given.length]
+    const page = reportOf(setup, facts, parts.later, tested, { ...facts, future, count })
     record?.finish(facts.testScores[facts.metric])
-    folder.finishWith({
+    folder.finishWith(page, {
       'leaderboard.json': `${JSON.stringify(facts, undefined, 2)}\n`,
       'forecast.svg': forecastImage(future, setup, usualLevel, count),
-      'report.html': reportOf(setup, facts, parts.later, tested, { ...facts, future, count }),
     })
-    return { result: { model, ...facts }, file: folder.file }
+    const times = clock.times()
+    folder.saveTimes(times)
+    return { result: { model, ...facts, stages: times }, file: folder.file }
   } catch (error) {
     record?.fail(error, options.signal?.aborted === true)
     throw error
@@ -120,9 +130,14 @@ function contestOf({ series, frame }: Parts, options: Options, listener: Listene
   return new Contest(series, frame, { ...how, workers, onEvent }, { onFit, remember: (key, work) => record?.remember(key, work) ?? work() })
 }
 
-function stagesOf({ given, series, frame, choice, test, earlier, later, metric, notes: ofRows }: Parts, contest: Contest) {
+function stagesOf(
+  { given, series, frame, choice, test, earlier, later, metric, notes: ofRows }: Parts,
+  contest: Contest,
+  clock: StageClock,
+) {
   const fit = () => contest.choose(choice, metric)
   async function scored({ names, paths, leaderboard }: Awaited<ReturnType<typeof fit>>) {
+    clock.enter('score')
     const tests: number[][][] = []
     for (const name of names) tests.push(await contest.backtest(name, test))
     const tested = averaged(tests)
@@ -132,6 +147,7 @@ function stagesOf({ given, series, frame, choice, test, earlier, later, metric, 
     return { names, paths, tested, setup, facts }
   }
   async function refit({ names, paths, tested, setup }: Awaited<ReturnType<typeof scored>>): Promise<Forecaster> {
+    clock.enter('second fit')
     const members: Member[] = []
     for (const name of names) members.push(await contest.fit(name, Infinity))
     return new Forecaster({ ...setup, ...calibrate([...earlier, ...later], [...paths, ...tested], frame) }, members, given)

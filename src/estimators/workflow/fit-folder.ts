@@ -168,10 +168,12 @@ export class FitFolder {
     if (this.#page && this.#files.report) this.#write('report.html', withTimes(this.#page, stages))
   }
 
-  /** Ends a workflow that makes its own report, after its model is saved. @param texts - The content of each file */
-  finishWith(texts: Readonly<Record<string, string>>): void {
+  /** Ends a workflow that makes its own report, after its model is saved. @param texts - The content of each other file */
+  finishWith(page: string, texts: Readonly<Record<string, string>>): void {
     if (!this.file.error) new RunFolder(this.#dir).removeReplaced([modelFile])
     for (const [name, text] of Object.entries(texts)) this.#write(name, text)
+    this.#page = page
+    this.#files.report = this.#write('report.html', page)
     this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows: this.#table.rows, ...this.#command() }))
     for (const name of [fitStateFile, 'checkpoint']) this.#remove(name)
   }

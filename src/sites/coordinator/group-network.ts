@@ -15,6 +15,8 @@ import { partsAtSites } from './group-workflow.ts'
 import { judgeAtSites } from './judge-at-sites.ts'
 import type { SiteTable } from './site-table.ts'
 import { defaultNetworkSystem } from './train-network.ts'
+import type { StageClock } from '../../base/stage-clock.ts'
+import { withTimes } from '../../estimators/trust/report/times.ts'
 
 /** Rows from which a workload can take its head and its defaults. They count as divided already. */
 export async function rowsForWorkload(table: SiteTable): Promise<Dataset> {
@@ -35,21 +37,24 @@ export async function runGroupNetwork(
   workload: OwnWorkload,
   options: WorkloadOptions & { readonly out: string },
   run: RunOptions,
-  note: (text: string) => void,
+  { onNote, clock }: { readonly onNote: (text: string) => void; readonly clock: StageClock },
 ): Promise<GroupRun> {
   const system = options.system ?? defaultNetworkSystem(table)
   const parts = partsAtSites(table)
   const { evaluateEvery: _, ...spec } = trainSpec(workload, { ...options, system }, parts.train)
   const { model, ...record } = await table.train(spec, { ...run, workload: workload.id })
   const { summary } = record
-  describeRows(options.out, parts.train, note)
+  describeRows(options.out, parts.train, onNote)
   if (summary.status !== 'done') return { record }
 
+  clock.enter('score')
   const judged = await judgeAtSites(table, model, run.signal)
+  clock.enter('report')
   const scored = judged.scores && rewritten({ ...record, summary: { ...summary, score: recordedScore(judged.scores) } }, options.out)
   const training = { name: `the network ${model.model.name}`, parts, seconds: summary.trainSeconds, restarts: summary.restarts ?? [] }
   const report = join(options.out, 'report.html')
-  const failure = writeFailure(() => replaceFile(report, Buffer.from(reportPage({ ...judged, ...training }, 'run'))))
-  if (failure) note(failure.message)
+  const page = withTimes(reportPage({ ...judged, ...training }, 'run'), clock.times())
+  const failure = writeFailure(() => replaceFile(report, Buffer.from(page)))
+  if (failure) onNote(failure.message)
   return { record: scored ?? record, judged, report: failure ? undefined : report }
 }

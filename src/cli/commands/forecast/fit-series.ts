@@ -33,9 +33,12 @@ import { chooseFolder, withResumeHint } from '../fit/run-fit.ts'
 import { refuseTyped } from './refuse-typed.ts'
 import { noteChange } from '../run/run-display.ts'
 import type { RunEvent } from '../../../run/options/events.ts'
+import { stagesText } from '../../../base/stage-clock.ts'
+import { showStages } from '../../terminal/show-stages.ts'
 
 /** Runs `tutti fit --time`. */
-export async function fitSeries(flags: FitFlags, command: Command, { output, interrupts }: CommandContext): Promise<void> {
+export async function fitSeries(flags: FitFlags, command: Command, context: CommandContext): Promise<void> {
+  const { output, interrupts } = context
   refuseTyped(command, (name) => [...notForForecasts, 'systemSet', 'zones'].includes(name) || (name === 'task' && flags[name] !== 'values'))
   const { resume, save, force: overwrite = false } = flags
   const settings = settingsOf(flags, shared) as RunSettings
@@ -43,6 +46,8 @@ export async function fitSeries(flags: FitFlags, command: Command, { output, int
   const dir = chooseFolder(flags, 'forecast', output)
   if (!overwrite && resume === undefined && existsSync(join(dir, 'model.safetensors')))
     throw new ConfigError(`fit: ${dir} contains a model — expected a new folder (choose another --out, or overwrite it with --force)`)
+  using clock = showStages(context)
+  clock.enter('read')
   const table = await readSeries(flags.data, options, settings, output)
 
   using stop = interrupts().listen()
@@ -55,7 +60,7 @@ export async function fitSeries(flags: FitFlags, command: Command, { output, int
     onEvent: (event: RunEvent) => noteChange(event, screen),
     signal: stop.signal,
   }
-  const listener = { onFit: (name: string) => progress.update(++fits, name, Infinity), onNote: (text: string) => screen.note(text) }
+  const listener = { clock, onFit: (name: string) => progress.update(++fits, name, Infinity), onNote: (text: string) => screen.note(text) }
   const { result, file } = await fitForecast(table, { ...options, ...how }, listener).catch((error: unknown) => {
     throw withResumeHint(withTableFlagsIn(error), dir, existsSync(join(dir, fitStateFile)))
   })
@@ -125,6 +130,7 @@ function printResult({ model, ...facts }: ForecastResult, { dir, path, saved, pl
     ...(facts.leaderboard[0]!.isChosen ? [] : [whyNotFirst]),
     ...facts.skipped.map(({ name, reason }) => `${name} is not listed: ${reason}`),
     `\n${facts.verdict.headline}\n${facts.verdict.text.replaceAll('. ', '.\n')}\n`,
+    `time      ${stagesText(facts.stages)}`,
     ...Object.entries({ ...files, ...present({ saved }), next: `tutti predict ${dir}${known ? ` ${plans}` : ''}` }).map(
       ([name, text]) => name.padEnd(10) + text,
     ),

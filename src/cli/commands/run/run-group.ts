@@ -30,6 +30,10 @@ import { isTrained, openTrained, pinnedName, refuseFineTuning } from './fine-tun
 import { modelOf, ownWorkloadId } from './model-flag.ts'
 import { RunDisplay } from './run-display.ts'
 import { rememberSettings } from './saved-settings.ts'
+import { writeFailure } from '../../../base/files/replace-file.ts'
+import { StageClock } from '../../../base/stage-clock.ts'
+import { RunFolder } from '../../../engine/records/run-folder.ts'
+import { timeRun } from '../../../run/options/time-stages.ts'
 
 /** The settings that apply to the rows of a group. */
 const atSites = [
@@ -41,7 +45,7 @@ const atSites = [
 export async function runAtSites(
   given: RunSettings & GroupFlags,
   flags: FolderFlags,
-  output: Output,
+  { output, startedMs }: CommandContext,
   stop: ReturnType<CommandContext['interrupts']>,
 ): Promise<{ readonly record: RunRecord; readonly dir: string; readonly findings: Section | undefined }> {
   refuseAtSites(Object.keys(present(given)), atSites)
@@ -50,9 +54,12 @@ export async function runAtSites(
   if (data === undefined || target === undefined)
     throw new ConfigError('--group: expected --data with the name of a table, and --target with the column to predict')
   stop.listen()
+  const clock = new StageClock('start', startedMs)
+  clock.enter('read')
   const onNote = (text: string): void => output.note(text)
   await using group = await Group.open(settings.group!, { timeoutMs, signal: stop.signal, onNote })
   const table = await group.siteTable(data, { target: String(target), task, ignore: ignore?.flat().map(String), epsilon })
+  clock.enter('prepare')
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
   const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
   const workload = workloadAtSites(table, pooled, system, isLegacyRun(flags.resume))
@@ -63,13 +70,17 @@ export async function runAtSites(
   function onEvent(event: RunEvent): void {
     if (event.type === 'preflight') rememberSettings(dir, { ...settings, model })
     if (event.type === 'step') stop.listen('a checkpoint at the next common step')
+    timeRun(clock, event)
     display.onEvent(event)
   }
   const folder = { out: dir, overwrite: flags.force === true, ...present({ resume: flags.resume }) }
   const options = { ...workloadOptions(settings, workload), system, ...folder }
-  const { record, judged, report } = await runGroupNetwork(table, workload, options, { signal: stop.signal, onEvent }, onNote)
+  const { record, judged, report } = await runGroupNetwork(table, workload, options, { signal: stop.signal, onEvent }, { onNote, clock })
   if (record.summary.status === 'done') await deliverAfterRun(group, dir)
-  return { record, dir, findings: judged && findingsSection(judged, report) }
+  const stages = clock.times()
+  // The run has reported a record that cannot be written.
+  writeFailure(() => new RunFolder(dir).addStages(stages))
+  return { record: { ...record, summary: { ...record.summary, stages } }, dir, findings: judged && findingsSection(judged, report) }
 }
 
 function findingsSection(judged: Findings, report: string | undefined): Section {

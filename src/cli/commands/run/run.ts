@@ -136,7 +136,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   }
   if (settings.group !== undefined) {
     requireSitePackages()
-    const { record, dir, findings } = await (await import('./run-group.ts')).runAtSites(settings, flags, output, stop)
+    const { record, dir, findings } = await (await import('./run-group.ts')).runAtSites(settings, flags, context, stop)
     printRun(record, dir, output, findings)
     return noteInterrupt(record, dir, context)
   }
