@@ -3,11 +3,15 @@ import type { F64 } from '../base/memory/dtype.ts'
 import { cellFault } from './cell-fault.ts'
 import type { Dataset } from './dataset.ts'
 import { denseValues } from './disk/blocks.ts'
-import { rowLength } from './disk/lazy-tensor.ts'
+import { lazyOf, rowLength } from './disk/lazy-tensor.ts'
 import { RowWriter } from './disk/row-writer.ts'
 import { changeDataset } from './make-dataset.ts'
 import { derived } from './rows/take.ts'
 import { faultText } from '../base/text/fault-text.ts'
+import { factsOf } from './facts/tensor-facts.ts'
+import { sumColumns } from './rows/sum-columns.ts'
+import { mapped } from './rows/views.ts'
+import { rootOf } from './splits/holders.ts'
 
 /** Mean and standard deviation of every column, `[dims]` each. */
 export interface ColumnMoments {
@@ -21,22 +25,9 @@ export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>):
   const { features } = dataset
   const { scale, shift } = dataset.normalize
   const width = rowLength(features)
-  const counts = new Float64Array(width)
-  const mean = new Float64Array(width)
-  const std = new Float64Array(width)
-  for (const values of denseValues(features))
-    for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-      const value = values[i]
-      if (Number.isNaN(value)) continue
-      mean[column] += value
-      counts[column]++
-    }
-  for (let column = 0; column < width; column++) mean[column] = counts[column] ? mean[column] / counts[column] : 0
-  for (const values of denseValues(features))
-    for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-      const difference = values[i] - mean[column]
-      if (!Number.isNaN(difference)) std[column] += difference * difference
-    }
+  const { counts, sums } = sumColumns(features)
+  const mean = sums.map((sum, column) => (counts[column] ? sum / counts[column] : 0))
+  const std = sumColumns(features, mean).sums
   for (let column = 0; column < width; column++) {
     const count = counts[column]
     const deviation = count ? Math.sqrt(std[column] / count) : 0
@@ -56,7 +47,7 @@ export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>):
  */
 export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset {
   const { mean, std } = moments ?? columnMoments(dataset)
-  const { features, normalize } = dataset
+  const { features } = dataset
   if (dataset.vocabulary) {
     throw new DTypeError(
       faultText(`standardise: the features of ${dataset.name} are word ids`, 'numbers', 'ids', 'pass them to an embedding instead'),
@@ -73,7 +64,30 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
       ),
     )
   }
+  const scaled = scaledFeatures(dataset, { mean, std })
+  const source = moments ? undefined : derived(dataset.source, 'standardise', {})
+  const test = dataset.test && standardise(dataset.test, momentsFor(dataset.test, dataset, { mean, std }))
+  return changeDataset(dataset, {
+    features: scaled,
+    normalize: { scale: 1, shift: 0 },
+    scaled: after(dataset.scaled, { mean: [...mean], std: [...std] }),
+    source,
+    test: test && changeDataset(test, { source: derived(source, 'test', {}) }),
+  })
+}
+
+/** The workers of a table scale its rows when they need them. Other rows are scaled at once. */
+function scaledFeatures(dataset: Dataset, { mean, std }: ColumnMoments): Dataset['features'] {
+  const { features, normalize } = dataset
   const dtype = features.dtype === 'float64' || features.dtype === 'int32' ? 'float64' : 'float32'
+  const recipe = lazyOf(features)?.recipe
+  if (recipe && rootOf(recipe).kind === 'kept') {
+    const found = factsOf(features, normalize).find(({ infinite }) => infinite)?.infinite
+    if (found) throw infiniteNumber(dataset, found.row, found.column, found.value)
+    const divisors = Array.from(std, (deviation) => (deviation > 0 ? deviation : 1))
+    return mapped({ dtype, shape: features.shape }, { kind: 'standardise', ...normalize, centres: [...mean], divisors }, features)
+  }
+  const width = rowLength(features)
   const scaled = new RowWriter(dtype, dataset.rows * width)
   for (const values of denseValues(features))
     for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
@@ -81,15 +95,7 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
       if (Math.abs(input) === Infinity) throw infiniteNumber(dataset, Math.floor(scaled.length / width), column, input)
       scaled.push(std[column] > 0 ? (input - mean[column]) / std[column] : input - mean[column])
     }
-  const source = moments ? undefined : derived(dataset.source, 'standardise', {})
-  const test = dataset.test && standardise(dataset.test, momentsFor(dataset.test, dataset, { mean, std }))
-  return changeDataset(dataset, {
-    features: scaled.finish(features.shape.slice(1)),
-    normalize: { scale: 1, shift: 0 },
-    scaled: after(dataset.scaled, { mean: [...mean], std: [...std] }),
-    source,
-    test: test && changeDataset(test, { source: derived(source, 'test', {}) }),
-  })
+  return scaled.finish(features.shape.slice(1))
 }
 
 function infiniteNumber({ name, featureNames }: Dataset, row: number, column: number, value: number): DataError {

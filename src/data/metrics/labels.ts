@@ -1,6 +1,8 @@
 import type { Dataset } from '../dataset.ts'
 import { DataError } from '../../base/errors.ts'
 import { requireComparable, type Weighted, weightAt } from './weights.ts'
+import { copiedRows } from '../disk/blocks.ts'
+import { lazyOf } from '../disk/lazy-tensor.ts'
 
 /** Name or number of a class. */
 export type Label = number | string
@@ -26,7 +28,9 @@ export interface Pairs {
 /** The true value of each row. @throws {DataError} for a dataset without a target */
 export function truthValues<Answer>(who: string, truth: Truth<Answer>): ArrayLike<Answer> {
   if ('length' in truth) return truth
-  if (truth.target) return truth.target.values as ArrayLike<number> as ArrayLike<Answer>
+  // A target on the disk is copied, because reading its `values` would take it away from the workers.
+  const target = lazyOf(truth.target) ? copiedRows(truth.target!, { start: 0, end: truth.target!.shape[0] }) : truth.target
+  if (target) return target.values as ArrayLike<number> as ArrayLike<Answer>
   throw new DataError(`${who}: the rows have no target — expected a dataset with a target, or a list of the true values`)
 }
 

@@ -59,7 +59,8 @@ function* learnPart(fitting: Fitting, part: Part, done: readonly Step[] = []): A
   if (cut < 0) return before
   const [step, ...rest] = open.slice(cut)
   const rule = step.rule as RowRule
-  const fact = rule.learn({ ...rowsFor(rule, table, before, part), target: target.read }, step.options)
+  const large = before.steps.length === 0 && readsStored(table, part) ? target.large : undefined
+  const fact = rule.learn({ ...rowsFor(rule, table, before, part), target: target.read, large }, step.options)
   const steps = [...before.steps, { ...step, facts: [fact] }]
   if (isLarge || rest.length === 0) return yield* learnPart(fitting, part, steps)
   // A table in memory takes several passes, so the output of the step is computed once for all of them.

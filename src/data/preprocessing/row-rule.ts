@@ -1,3 +1,4 @@
+import type { Dataset } from '../dataset.ts'
 import type { FitTarget } from './fit-target.ts'
 import type { RowBlock } from './row-block.ts'
 import type { Lowered } from './rule.ts'
@@ -7,6 +8,8 @@ import type { ColumnInfo } from './table.ts'
 export interface LearnedRows {
   readonly columns: readonly ColumnInfo[]
   readonly count: number
+  /** The same rows with their target, if workers can summarise them. */
+  readonly large?: Dataset | undefined
   /** Loads the target, with one number or text per row. @throws {DataError} if there is none; `who` starts the message */
   target(who: string): FitTarget
   /** One pass over all rows. A block is valid until the next one. The blocks of a pass are all dense or all sparse. */

@@ -14,12 +14,14 @@ type View = Selection | { readonly kind: 'without zeros'; readonly scale: number
  * - `columns` keeps the listed columns.
  * - `lookup` replaces each code that is in the table, and multiplies it by the value of the other tensor.
  * - `rescale` subtracts one number from all values, and divides them by another.
+ * - `standardise` normalises the rows, and rescales each column with its own numbers.
  * - `append` normalises the rows, and adds the other tensor as a column, after a lookup.
  */
 type Mapping =
   | { readonly kind: 'columns'; readonly columns: readonly number[] }
   | { readonly kind: 'lookup'; readonly table: readonly number[] }
   | { readonly kind: 'rescale'; readonly centre: number; readonly divisor: number }
+  | ({ readonly kind: 'standardise'; readonly centres: readonly number[]; readonly divisors: readonly number[] } & Dataset['normalize'])
   | ({ readonly kind: 'append'; readonly table: readonly number[] | undefined } & Dataset['normalize'])
 
 export interface ViewRecipe {
@@ -84,6 +86,10 @@ function mapRows(view: Mapping, block: Tensor, others: NumericArray | undefined,
     for (let at = 0; at < values.length; at++) into[at] = (view.table[values[at]] ?? values[at]) * (others ? others[at] : 1)
   } else if (view.kind === 'rescale') {
     for (let at = 0; at < values.length; at++) into[at] = (values[at] - view.centre) / view.divisor
+  } else if (view.kind === 'standardise') {
+    const { scale, shift, centres, divisors } = view
+    for (let at = 0; at < values.length; at += width)
+      for (let j = 0; j < width; j++) into[at + j] = (values[at + j] * scale + shift - centres[j]) / divisors[j]
   } else {
     for (let row = 0, to = 0; row < block.shape[0]; row++) {
       for (let at = row * width; at < (row + 1) * width; at++) into[to++] = values[at] * view.scale + view.shift
