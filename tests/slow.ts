@@ -200,6 +200,7 @@ export const slowFiles: readonly string[] = [
   'tests/size/clustering.test.ts',
   'tests/size/commands.test.ts',
   'tests/size/estimators.test.ts',
+  'tests/size/passes.alone.test.ts',
   'tests/size/runs.test.ts',
   'tests/size/trees.test.ts',
   'tests/stream/interruptions.test.ts',

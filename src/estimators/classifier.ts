@@ -12,6 +12,8 @@ import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
 import { scoreOptions } from './score-options.ts'
 import { classCounts as countClasses } from '../data/rows/class-counts.ts'
+import { sumOf } from '../base/sums.ts'
+import { callOnSplits } from './call-on-splits.ts'
 
 /** The base class of estimators that predict classes. */
 export abstract class Classifier<Options extends object, Model> extends Estimator<Options, Model> {
@@ -48,8 +50,11 @@ export abstract class Classifier<Options extends object, Model> extends Estimato
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { data } = toDataset(this.constructor.name, x, y, 'classes')
+    const how = scoreOptions(this, weighted)
+    const parts = y || how.sampleWeight ? undefined : callOnSplits(this, 'score', data)
+    if (parts) return sumOf(parts.map(({ score, rows }) => Math.round(score * rows))) / data.rows
     const truth = ignoresCase(this.seen.columns) ? withCaseOf(data, this.classes_.map(String)) : data
-    return shareRight(this.bestClasses(x), this.classes_, truth, y !== undefined, scoreOptions(this, weighted))
+    return shareRight(this.bestClasses(x), this.classes_, truth, y !== undefined, how)
   }
 
   /** The classes, ordered by class number. They are numbers if `fit` got numbers as `y`, and otherwise texts. */

@@ -8,7 +8,7 @@ import { type Kind, kinds, oneOf, requireOptions, shown } from '../base/option-c
 import { ofUnsorted } from '../base/quantile.ts'
 import { u } from '../base/rng.ts'
 import { fitOptions } from '../run/options/known-options.ts'
-import { Classifier } from './classifier.ts'
+import { Classifier, classCounts } from './classifier.ts'
 import { Doubles } from './doubles.ts'
 import { afterRows, type FitOptions, type Given, type Plan } from './estimator.ts'
 import { defineForm } from './form.ts'
@@ -16,6 +16,11 @@ import { type Rows, type Target, type Task, toDataset, withTargetInMemory } from
 import { requireWeights } from './partial-fit.ts'
 import { Regressor } from './regressor.ts'
 import { seenOf } from './seen.ts'
+import type { Dataset } from '../data/dataset.ts'
+import { datasetOf } from '../data/facts/tensor-facts.ts'
+import { sumWeights } from '../data/rows/lazy-weights.ts'
+import { columnMoments } from '../data/standardise.ts'
+import { shareOutPasses } from '../run/prepare/use-workers.ts'
 
 /** Options of {@link DummyClassifier}, with scikit-learn's names and meanings. */
 export interface DummyClassifierOptions {
@@ -71,10 +76,11 @@ function checked(who: string, task: Task, x: Rows, second?: Target | FitOptions,
   const { y, how } = afterRows(second, third)
   requireOptions('fit', how, fitOptions)
   throwIfAborted(how.signal)
+  using _passes = shareOutPasses(x, how)
   const labelled = toDataset(who, x, y, task)
   requireFinite(labelled.data, { missing: true })
   if (how.sampleWeight !== undefined) requireWeights(who, how.sampleWeight, labelled.data.rows)
-  return { data: withTargetInMemory(labelled.data), seen: seenOf(labelled, task), weights: how.sampleWeight }
+  return { data: labelled.data, seen: seenOf(labelled, task), weights: how.sampleWeight }
 }
 
 function noRun(who: string): never {
@@ -99,9 +105,7 @@ export class DummyClassifier extends Classifier<DummyClassifierOptions, Constant
   override async fit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
     const { data, seen, weights } = checked(this.constructor.name, this.task, x, second, third)
     const { strategy, constant, seed } = this.options
-    const counts = new Float64Array(seen.classes.length)
-    const labels = data.target!.values
-    for (let row = 0; row < data.rows; row++) counts[labels[row]] += weights ? weights[row] : 1
+    const counts = weights ? sumWeights(weights, data).parts : Float64Array.from(classCounts(data))
     const total = counts.reduce((a, b) => a + b)
     const only = strategy === 'constant' ? data.classes!.indexOf(String(constant)) : highestClass(counts, counts.length)[0]
     if (only < 0) {
@@ -113,6 +117,11 @@ export class DummyClassifier extends Classifier<DummyClassifierOptions, Constant
     )
     const isDrawn = strategy === 'stratified' || strategy === 'uniform'
     return this.keep({ answer, ...(isDrawn && { draws: Float64Array.of(seed, Number(strategy === 'stratified')) }) }, seen)
+  }
+
+  /** Whether the prediction for a row depends on its number. @internal */
+  get usesRowNumbers(): boolean {
+    return this.model.draws !== undefined
   }
 
   /** Probability of every class, float64 `[rows, classes]`. */
@@ -157,12 +166,14 @@ export class DummyRegressor extends Regressor<DummyRegressorOptions, Constant> {
 
   override async fit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
     const { data, seen, weights } = checked(this.constructor.name, this.task, x, second, third)
-    return this.keep({ answer: Float64Array.of(this.#valueOf(new Float64Array(data.target!.values), weights)) }, seen)
+    return this.keep({ answer: Float64Array.of(this.#valueOf(data, weights)) }, seen)
   }
 
-  #valueOf(values: Float64Array, weights: ArrayLike<number> | undefined): number {
+  #valueOf(data: Dataset, weights: ArrayLike<number> | undefined): number {
     const { strategy, constant, quantile } = this.options
     if (strategy === 'constant') return constant!
+    if (strategy === 'mean' && !weights && data.target!.shape.length === 1) return columnMoments(datasetOf(data.target!)).mean[0]
+    const values = new Float64Array(withTargetInMemory(data).target!.values)
     const total = values.reduce((sum, _, row) => sum + (weights?.[row] ?? 1), 0)
     if (strategy === 'mean') return values.reduce((sum, value, row) => sum + value * (weights?.[row] ?? 1), 0) / total
     const share = strategy === 'median' ? 0.5 : quantile

@@ -10,6 +10,7 @@ import { fromPlain, isModel, type ModelNotes, packModel, toPlain, unpackModel } 
 import type { Pipeline } from './pipeline.ts'
 import { seenOf } from './seen.ts'
 import type { AnyEstimator } from './table.ts'
+import { shareOutPasses } from '../run/prepare/use-workers.ts'
 
 /** A model inside another one: an estimator or a pipeline. */
 export type Member = AnyEstimator | Pipeline
@@ -45,6 +46,7 @@ export abstract class MetaEstimator<Options extends object, Facts> extends Estim
   override async fit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
     using _warnings = warningScope()
     const { y, how } = afterRows(second, third)
+    using _passes = shareOutPasses(x, how)
     const labelled = toDataset(this.constructor.name, x, y, this.task)
     throwIfAborted(how.signal)
     return this.keep(await this.fitParts(labelled, how), seenOf(labelled, this.task))

@@ -16,7 +16,7 @@ import { resumesUnsplitPreparation } from '../run/launch/same-rows.ts'
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
 import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
-import { warningScope } from '../base/warn.ts'
+import { warn, warningScope } from '../base/warn.ts'
 import { atSites } from './at-sites.ts'
 import { afterRows, Estimator, type FitOptions } from './estimator.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from '../nn/inference/prediction.ts'
@@ -97,7 +97,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       this.#fitted = await sites.fitEstimator(last, this.steps.slice(0, -1), y, how)
       return this
     }
-    shareOutPasses(x, how)
+    using _passes = shareOutPasses(x, how)
     const before: Preparing[] = []
     let rows = tableRows(x)
     for (const given of this.steps.slice(0, -1) as PipelineStep[]) {
@@ -186,9 +186,18 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     return throughSteps(before, Array.isArray(x) && ArrayBuffer.isView(x[0]) ? x : checkedRows(x, first.fitted))
   }
 
-  /** Returns an unfitted pipeline with the same steps. */
+  /** Returns an unfitted pipeline with the same steps. The constructor of a subclass gets the steps, and its public fields are copied. */
   clone(): this {
-    return new Pipeline(this.steps) as this
+    const Own = this.constructor as new (steps: this['steps']) => this
+    try {
+      const copy = new Own(this.steps)
+      // A function that the constructor has made is bound to its own pipeline.
+      const fields = Object.entries(this).filter(([name]) => typeof Reflect.get(copy, name) !== 'function')
+      return Object.assign(copy, Object.fromEntries(fields))
+    } catch {
+      warn(`${Own.name}: its constructor does not accept a list of steps, so its clones are plain pipelines (override clone)`)
+      return new Pipeline(this.steps) as this
+    }
   }
 
   /** The fitted steps, in order. */

@@ -40,8 +40,9 @@ export function withOptions<Given extends Model>(model: Given, options: Options)
   const changes = fromPlain(options) as Options
   const who = model.constructor.name
   if (model instanceof Pipeline) {
-    const steps = changedSteps(who, model.steps, changes)
-    return new Pipeline(steps as unknown as Pipeline['steps']) as Given
+    // The constructor checks the steps, and the clone has the class of the model.
+    const { steps } = new Pipeline(changedSteps(who, model.steps, changes) as unknown as Pipeline['steps'])
+    return Object.assign(model.clone(), { steps }) as Given
   }
   const current = model.options as Options
   const lists = model instanceof ColumnTransformer ? { transformers: model.transformers } : current

@@ -1,10 +1,13 @@
 import type { OnnxBuilder } from '../base/files/onnx.ts'
 import type { Graph, Lowered } from './form.ts'
-import { r2Score } from '../data/metrics/regression.ts'
+import { r2Of, r2Score } from '../data/metrics/regression.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
 import { scoreOptions } from './score-options.ts'
+import { sumOf } from '../base/sums.ts'
+import { joinSpreads } from '../data/preprocessing/passes/spread.ts'
+import { callOnSplits } from './call-on-splits.ts'
 
 /** The base class of estimators that predict numeric values. */
 export abstract class Regressor<Options extends object, Model> extends Estimator<Options, Model> {
@@ -30,7 +33,12 @@ export abstract class Regressor<Options extends object, Model> extends Estimator
    * @param y - The true values, unless `x` is a dataset that contains them
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
-    const { target } = withTargetInMemory(toDataset(this.constructor.name, x, y, 'values').data)
-    return r2Score(target!.values, this.predict(x), scoreOptions(this, weighted))
+    const { data } = toDataset(this.constructor.name, x, y, 'values')
+    const how = scoreOptions(this, weighted)
+    const parts = y || how.sampleWeight ? undefined : callOnSplits(this, 'squaredErrors', data)
+    // `r2Score` reports a missing or surplus target.
+    if (!parts?.every(({ sum }) => Number.isFinite(sum))) return r2Score(withTargetInMemory(data).target!.values, this.predict(x), how)
+    const { squares } = parts.map(({ ofTarget }) => ofTarget).reduce(joinSpreads)
+    return r2Of(sumOf(parts.map(({ sum }) => sum)) / data.rows, squares / data.rows, data.rows)
   }
 }

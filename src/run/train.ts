@@ -46,7 +46,7 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
   if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)
   if (isAgentSpec(given)) return await trainAgent(given, options)
-  shareOutPasses(given.data, given)
+  using _passes = shareOutPasses(given.data, given)
   const spec = given.system === automatic ? await withChosenSystem(given, options) : given
   const roles = roleSystemOf(spec)
   if (roles) return await trainByRoles(roles, spec, options)

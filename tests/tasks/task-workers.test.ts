@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -87,4 +88,17 @@ it('reads splits again if the disk has no room, and notices a changed source', a
   expect([...take(table, [4999, 5000]).features.values]).toEqual([4999, 0, 5000, 2])
   writeFileSync(source, '1')
   expect(() => firstRows(table)).toThrow(/^data: source has changed — [^\n]*$/)
+})
+
+it('reports a thread that hangs, and lets the program end', () => {
+  const script = `
+    import { startWorkers } from '${new URL('../../dist/run/launch/start-workers.js', import.meta.url).href}'
+    import { pause } from '${new URL('./tasks.mjs', import.meta.url).href}'
+    try {
+      Array.from(startWorkers({ workers: 2, timeoutMs: 2000 }).runBlocking(pause, undefined, [Infinity]))
+    } catch ({ code, message }) {
+      console.log(code, message)
+    }`
+  const printed = execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8', timeout: 60_000 })
+  expect(printed).toMatch(/^COLLECTIVE_TIMEOUT workers: timed out — expected a result within 2000 ms, got no response from rank 0 /)
 })

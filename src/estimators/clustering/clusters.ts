@@ -19,6 +19,8 @@ import { forDistances, type UnitLimits } from '../warn-of-units.ts'
 import { hasRecipe } from '../../data/facts/tensor-facts.ts'
 import { joined } from '../../data/rows/row-numbers.ts'
 import { overSplits } from '../../data/splits/over-splits.ts'
+import { sumOf } from '../../base/sums.ts'
+import { callOnSplits } from '../call-on-splits.ts'
 
 /** Centres `[k, d]`. */
 export interface Centres extends NamedTensor {
@@ -172,6 +174,8 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
 
   /** The negative inertia: minus the sum of squared distances from the rows to their nearest centres. Higher is better. */
   score(x: Rows, y?: Target | Weighted, weighted?: Weighted): number {
+    const parts = y || Object.keys(weighted ?? {}).length > 0 ? undefined : callOnSplits(this, 'score', x)
+    if (parts) return sumOf(parts.map(({ score }) => score))
     const data = this.rowsOf(x)
     return -inertiaOf(this.model, data, scoreWeights(this, data.rows, y, weighted))
   }

@@ -32,6 +32,8 @@ import { bestRun } from './best-run.ts'
 import { type Weighted, weightAt } from '../../data/metrics/weights.ts'
 import { scoreWeights } from '../score-options.ts'
 import { forDistances, type UnitLimits } from '../warn-of-units.ts'
+import { sumOf } from '../../base/sums.ts'
+import { callOnSplits } from '../call-on-splits.ts'
 
 /** Numbers as a flat array, or as nested lists. */
 type Nested = Numbers | readonly Nested[]
@@ -172,6 +174,8 @@ export class GaussianMixture extends Estimator<GaussianMixtureOptions, FittedMix
 
   /** The mean log-likelihood of the rows. Higher is better. */
   score(x: Rows, y?: Target | Weighted, weighted?: Weighted): number {
+    const parts = y || Object.keys(weighted ?? {}).length > 0 ? undefined : callOnSplits(this, 'score', x)
+    if (parts) return sumOf(parts.map(({ score, rows }) => score * rows)) / sumOf(parts.map(({ rows }) => rows))
     const scores = this.scoreSamples(x)
     const weights = scoreWeights(this, scores.length, y, weighted)
     const total = scores.reduce((sum, _, row) => sum + weightAt(weights, row), 0)

@@ -14,6 +14,7 @@ import { type Fold, type FoldMaker, KFold, StratifiedKFold } from './folds.ts'
 import { type FoldRun, type FoldScore, scoreFolds } from './score-folds.ts'
 import { type AnyModel, type Scoring, scorersOf, warnOfFrequentPositive, warnOfUnweighted } from './scoring.ts'
 import { lastStep } from '../ensemble/members.ts'
+import { shareOutPasses } from '../../run/prepare/use-workers.ts'
 
 /** Options of {@link crossValidate}, in addition to those of `fit`. `workers` is the total for all folds. */
 export interface CrossValidateOptions {
@@ -61,6 +62,7 @@ export async function crossValidate(model: AnyModel, x: RawRows, second?: Target
   using _warnings = warningScope()
   const { y, how: given } = afterRows(second, third)
   const { cv, scoring, returnTrainScore = false, onFold, ...how } = given
+  using _passes = shareOutPasses(x, how)
   const scorers = scorersOf(model, scoring)
   const folds = foldsOf('crossValidate', { model, x, y, scorers, how }, cv)
   const scores = await scoreFolds({ model, x: splitLike(x, cv, how.groups), y, folds, scorers, returnTrainScore, how, onFold })

@@ -14,6 +14,11 @@ import { Regressor } from '../regressor.ts'
 import type { AnyEstimator } from '../table.ts'
 import * as metrics from '../../data/metrics/index.ts'
 import { nearestName } from '../../base/nearest-name.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
+import type { F64, I32 } from '../../base/memory/dtype.ts'
+import { callOnSplits, type Predicting } from '../call-on-splits.ts'
+import { Classifier } from '../classifier.ts'
+import type { Eventually } from '../eventually.ts'
 
 /** An estimator or a pipeline. */
 export type AnyModel = AnyEstimator | Pipeline
@@ -32,15 +37,29 @@ function lastOf(model: AnyModel, x: RawRows): { readonly last: AnyEstimator; rea
   return { last, rows: isPipeline ? model.transform(x) : (x as Rows), options: { classes } }
 }
 
+/** Calls a method of the last step on its `rows`, unless a subclass of `Pipeline` overrides that method. */
+function predictionsOf(model: AnyModel, method: Predicting, x: RawRows, rows: Rows): Eventually<ArrayLike<number>> {
+  type Able = Readonly<Record<Predicting, (x: RawRows) => Eventually<ArrayLike<number>>>>
+  if (model instanceof Pipeline && model[method] !== Pipeline.prototype[method]) return (model as Able)[method](x)
+  const last: object = model instanceof Pipeline ? model.estimator_ : model
+  const parts = last instanceof Classifier || last instanceof Regressor ? callOnSplits(last, method, rows) : undefined
+  return parts ? concatenate<I32 | F64>(parts[0] instanceof Int32Array ? Int32Array : Float64Array, parts) : (last as Able)[method](rows)
+}
+
 const ofPredictions =
   (metric: OfPredictions, sign = 1, more: object = {}): Scorer =>
   async (model, x, y, weighted) => {
-    const { last, rows, options } = lastOf(model, x)
-    return sign * metric((y ?? rows) as Dataset, (await last.predict(rows)) as ArrayLike<never>, { ...options, ...weighted, ...more })
+    const { rows, options } = lastOf(model, x)
+    const predictions = await predictionsOf(model, 'predict', x, rows)
+    return sign * metric((y ?? rows) as Dataset, predictions as ArrayLike<never>, { ...options, ...weighted, ...more })
   }
 
 const ofScores =
-  (metric: (truth: metrics.Truth, scores: ArrayLike<number>, options: Options) => number, sign = 1, methods = ['predictProba']): Scorer =>
+  (
+    metric: (truth: metrics.Truth, scores: ArrayLike<number>, options: Options) => number,
+    sign = 1,
+    methods: readonly Predicting[] = ['predictProba'],
+  ): Scorer =>
   async (model, x, y, weighted) => {
     const { last, rows, options } = lastOf(model, x)
     const method = methods.find((name) => name in last)
@@ -48,9 +67,7 @@ const ofScores =
       throw new ConfigError(
         `scoring: ${last.constructor.name} has no ${methods.join(' or ')} — expected a metric that uses only its predictions, such as accuracy`,
       )
-    const scores = await (last as unknown as Readonly<Record<string, (x: Rows) => ArrayLike<number> | Promise<ArrayLike<number>>>>)[method](
-      rows,
-    )
+    const scores = await predictionsOf(model, method, x, rows)
     return sign * metric((y ?? rows) as Dataset, scores, { ...options, ...weighted })
   }
 
@@ -65,7 +82,7 @@ function averagePrecision(truth: metrics.Truth, scores: ArrayLike<number>, optio
 
 const positiveOf = (labels: readonly metrics.Label[]): metrics.Label => positive('scoring', { labels }, undefined, '')
 
-const ranking = ['decisionFunction', 'predictProba']
+const ranking = ['decisionFunction', 'predictProba'] as const
 const { precisionScore, recallScore, f1Score } = metrics
 
 const ofClasses = {

@@ -39,6 +39,7 @@ export async function talliedScores(
 ): Promise<Map<string, number>> {
   if (!isDataset(x) || !lazyOf(x.features) || x.target?.shape.length !== 1 || hasUnlabelled(x)) return new Map()
   const model = fitted instanceof Pipeline ? fitted : Pipeline.ofFitted([fitted])
+  if (model.constructor !== Pipeline) return new Map()
   const readers = readersFor(model, x)
   const known = [...chosen].filter(([, scorer]) => readers.has(scorer))
   if (known.length === 0) return new Map()

@@ -24,7 +24,7 @@ import { withHostWorkers } from '../automl/search-models.ts'
 export async function runWorkflow(table: Dataset, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const place = rowsHere(table, options)
   // The table may have been generated, or read without options for workers.
-  shareOutPasses(table, { ...options, workers: options.workers ?? 'auto' })
+  using _passes = shareOutPasses(table, { ...options, workers: options.workers ?? 'auto' })
   return await runStages(place, options, listener)
 }
 

@@ -12,7 +12,7 @@ import { startedByMpi } from '../../fabric/mpi/resident.ts'
 import { letIdleThreadsSleep } from '../../nn/runtime/onednn/library.ts'
 import { sendNoTelemetry } from '../../nn/runtime/ort-library.ts'
 import type { SpreadOptions } from '../options/spec.ts'
-import { Call } from '../tasks/call.ts'
+import { Call, type CallLimits } from '../tasks/call.ts'
 import type { Settings } from '../tasks/messages.ts'
 import { awaitedResults, blockingResults } from '../tasks/run-call.ts'
 import { Scheduler } from '../tasks/scheduler.ts'
@@ -28,6 +28,8 @@ interface Shared {
 }
 
 const bySettings = new Map<string, Shared>()
+/** The limits of the fits that currently use some workers. */
+const openLimits = new WeakMap<TaskWorkers, Set<Partial<CallLimits>>>()
 
 /**
  * Starts task workers in the background. Callers with equal options share them. Without a number of workers, each core or slot gets one.
@@ -45,7 +47,14 @@ export function startWorkers(options: SpreadOptions = {}): TaskWorkers {
   const shared = bySettings.get(key) ?? { scheduler: new Scheduler(settings), users: new Set() }
   bySettings.set(key, shared)
   shared.scheduler.start()
-  return workersOn(shared, isLocal, usesMpi(settings.fabric))
+  return workersOn(shared, isLocal, usesMpi(settings.fabric), options.timeoutMs)
+}
+
+/** Limits the calls on some workers until the result is disposed. The widest limit applies, because an inner fit has only a share. */
+export function limitWorkers(workers: TaskWorkers, limits: Partial<CallLimits>): Disposable {
+  const [open, own] = [openLimits.get(workers), { ...limits }]
+  open?.add(own)
+  return { [Symbol.dispose]: () => void open?.delete(own) }
 }
 
 const withRows = (): Scheduler[] => [...bySettings.values()].flatMap(({ scheduler }) => (scheduler.holdsRows ? scheduler : []))
@@ -87,18 +96,26 @@ function numberOfSlots({ fabric, hosts, mpirunArgs = [], threadsPerProcess = 1 }
   return threadsPerProcess * (named.reduce((sum, { slots }) => sum + numProcesses(Number(slots)), 0) || numProcesses(cores))
 }
 
-function workersOn({ scheduler, users }: Shared, isLocal: boolean, hasProcesses: boolean): TaskWorkers {
+function workersOn({ scheduler, users }: Shared, isLocal: boolean, hasProcesses: boolean, timeoutMs = Infinity): TaskWorkers {
   const [user, before] = [Symbol(), { ...scheduler.usage }]
   users.add(user)
-  return {
+  const open = new Set<Partial<CallLimits>>()
+  const widest = (name: keyof CallLimits, usual: number): number =>
+    open.size === 0 ? usual : Math.max(1, ...Array.from(open, (each) => each[name] ?? usual))
+  // A silent process may be on a lost host. The launcher finds that out, and the job then continues.
+  const limits = (): CallLimits => ({
+    workers: widest('workers', Infinity),
+    timeoutMs: hasProcesses ? Infinity : widest('timeoutMs', timeoutMs),
+  })
+  const workers: TaskWorkers = {
     isLocal,
     get count() {
       return scheduler.count
     },
     run: (task, input, items, { signal, places } = {}) =>
-      awaitedResults(scheduler, new Call(task, input, Array.isArray(items), places), items, signal) as AsyncIterable<never>,
+      awaitedResults(scheduler, new Call(task, input, Array.isArray(items), places, limits()), items, signal) as AsyncIterable<never>,
     runBlocking: (task, input, items, { signal, places } = {}) =>
-      blockingResults(scheduler, new Call(task, input, Array.isArray(items), places), items, signal) as Iterable<never>,
+      blockingResults(scheduler, new Call(task, input, Array.isArray(items), places, limits()), items, signal) as Iterable<never>,
     hold: (batch) => scheduler.hold(batch),
     free: (batch) => scheduler.free(batch),
     usage: () => ({
@@ -110,4 +127,6 @@ function workersOn({ scheduler, users }: Shared, isLocal: boolean, hasProcesses:
       if (users.delete(user) && users.size === 0 && (hasProcesses || scheduler.holdsRows)) await scheduler.stop()
     },
   }
+  openLimits.set(workers, open)
+  return workers
 }

@@ -18,6 +18,13 @@ const mostHeldBytes = { anywhere: 2 ** 25, placed: 2 ** 28 } as const
 /** The number of items that are taken ahead from an iterator, for each worker. */
 const itemsAhead = 3
 
+export interface CallLimits {
+  /** Maximum number of workers that run items at the same time. */
+  readonly workers: number
+  /** Maximum time for which a worker with an item may be silent, in ms. */
+  readonly timeoutMs: number
+}
+
 let numCalls = 0
 
 /** One task with its items. It hands out each item until it has one result, and returns the results in order. */
@@ -25,6 +32,7 @@ export class Call {
   readonly id = numCalls++
   readonly task: TaskAddress
   readonly input: Uint8Array
+  readonly limits: CallLimits
   readonly #places: TaskOptions['places']
   readonly #takesAll: boolean
   /** The items that no worker has, in order. */
@@ -35,9 +43,16 @@ export class Call {
   #numTaken = 0
   #hasAll = false
 
-  constructor({ module, name }: TaskAddress, input: unknown, isList: boolean, places: TaskOptions['places']) {
+  constructor(
+    { module, name }: TaskAddress,
+    input: unknown,
+    isList: boolean,
+    places: TaskOptions['places'],
+    limits: CallLimits = { workers: Infinity, timeoutMs: Infinity },
+  ) {
     this.task = { module, name }
     this.input = serialize(input)
+    this.limits = limits
     this.#places = places
     this.#takesAll = isList || places !== undefined
   }

@@ -1,7 +1,8 @@
 import { serialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
-import { type ErrorJSON, errorFromJSON, errorToJSON } from '../../base/errors.ts'
+import { CollectiveTimeoutError, type ErrorJSON, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { sumOf } from '../../base/sums.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import { warn, warnOnce } from '../../base/warn.ts'
 import { answerAtOnce } from '../../data/splits/answer-worker.ts'
@@ -17,12 +18,16 @@ interface Member {
   readonly calls: Set<Call>
   cpuSeconds: number
   memoryBytes: number
+  /** The time for which callers have waited for its next message, in ms. */
+  silentMs: number
 }
 
 /** Without the option `restarts`, an item may lose this many workers. It is then probably the cause. */
 const mostLosses = 3
 /** Workers without calls and rows end after this time, in ms. */
 const restMs = 5000
+/** A longer time between two polls does not count as silence, because the whole process may have been suspended. In ms. */
+const longestPollMs = 1000
 
 /** Gives the items of all open calls to the workers. It starts workers whenever some are missing and there is work. */
 export class Scheduler {
@@ -36,6 +41,7 @@ export class Scheduler {
   /** A loss whose workers are not replaced yet. */
   #loss: ErrorJSON | undefined
   #numRestarts = 0
+  #polledMs = 0
   #rest: NodeJS.Timeout | undefined
 
   constructor(settings: Settings) {
@@ -85,6 +91,7 @@ export class Scheduler {
   open(call: Call, wake = (): void => {}): Disposable {
     this.start()
     this.#calls.set(call, wake)
+    this.#polledMs = performance.now()
     return {
       [Symbol.dispose]: () => {
         this.#calls.delete(call)
@@ -106,7 +113,13 @@ export class Scheduler {
 
   /** Handles the messages of the workers while the event loop does not run. */
   poll(timeoutMs: number): void {
+    const now = performance.now()
+    for (const member of this.#members.values())
+      if (member.items.length > 0) member.silentMs += Math.min(longestPollMs, now - this.#polledMs)
+    this.#polledMs = now
     this.#supervisor?.poll(timeoutMs)
+    for (const [id, { items, silentMs }] of this.#members)
+      if (items[0] && silentMs > items[0].call.limits.timeoutMs) this.#timeOut(id, items[0].call.limits.timeoutMs)
   }
 
   /** Gives each worker an item, and then a second one, so that it need not wait for the driver. */
@@ -116,11 +129,25 @@ export class Scheduler {
     for (const numItems of [0, 1]) {
       for (const [id, member] of this.#members) {
         for (const call of this.#calls.keys()) {
-          const item = member.items.length === numItems && call.itemFor(id, ids, numItems > 0)
+          const item = member.items.length === numItems && this.#mayJoin(member, call) && call.itemFor(id, ids, numItems > 0)
           if (item) assign(member, item)
         }
       }
     }
+  }
+
+  #mayJoin(member: Member, call: Call): boolean {
+    if (call.limits.workers >= this.#members.size) return true
+    const others = [...this.#members.values()].filter((other) => other !== member && other.items.some((item) => item.call === call))
+    return others.length < call.limits.workers
+  }
+
+  #timeOut(id: number, timeoutMs: number): void {
+    const supervisor = this.#supervisor
+    const fix = 'check whether a worker hangs, or raise timeoutMs'
+    const text = faultText('workers: timed out', `a result within ${timeoutMs} ms`, `no response from rank ${id}`, fix)
+    void this.stop(new CollectiveTimeoutError(text, { ranks: [id] }).toJSON())
+    supervisor?.abandon()
   }
 
   #restLater(): void {
@@ -148,7 +175,7 @@ export class Scheduler {
   }
 
   #add(id: number, port: MessagePort): void {
-    const member: Member = { port, items: [], calls: new Set(), cpuSeconds: 0, memoryBytes: 0 }
+    const member: Member = { port, items: [], calls: new Set(), cpuSeconds: 0, memoryBytes: 0, silentMs: 0 }
     this.#members.set(id, member)
     this.#supervisor?.listen(port, (message: FromWorker) => this.#fromWorker(member, message))
   }
@@ -168,6 +195,7 @@ export class Scheduler {
   }
 
   #fromWorker(member: Member, message: FromWorker): void {
+    member.silentMs = 0
     if (message.type === 'warning') warnOnce(member.items[0]?.call ?? this, message.text)
     else if (message.type === 'question') send(member, { type: 'answer', ...answerTo(message.question) })
     else {

@@ -86,6 +86,11 @@ export class Supervisor {
     await this.#exited
   }
 
+  /** Lets the program end although {@link close} waits for a thread that hangs. Such a thread cannot be terminated safely. */
+  abandon(): void {
+    this.#thread.unref()
+  }
+
   #deliver(port: MessagePort): number {
     for (let count = 0; ; count++) {
       const received = receiveMessageOnPort(port)

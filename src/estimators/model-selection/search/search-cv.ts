@@ -33,6 +33,7 @@ import type { FitRun } from '../../../run/fit.ts'
 import type { FoldRun } from '../score-folds.ts'
 import { type Answerer, answerer } from '../../../nn/inference/answerer.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from '../../../nn/inference/prediction.ts'
+import { shareOutPasses } from '../../../run/prepare/use-workers.ts'
 
 /** The options that all searches have. */
 export interface SearchOptions<Model extends AnyModel = AnyModel> {
@@ -149,6 +150,7 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
   override async fit(x: RawRows, second?: Target | SearchFitOptions, third?: SearchFitOptions): Promise<this> {
     using _warnings = warningScope()
     const { y, how } = afterRows(second, third)
+    using _passes = shareOutPasses(x, how)
     const labelled = this.#labelled(x, y)
     const job = this.#job(x, y, labelled, how)
     throwIfAborted(how.signal)
