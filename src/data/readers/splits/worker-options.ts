@@ -67,7 +67,8 @@ export async function readCsv(
 }
 
 function separate<Options>(where: string, options: Options): [Options, WorkerOptions] {
-  if (!kinds.object.fits(options)) return [options, {}]
+  // The reader reports both mistakes.
+  if (!kinds.object.fits(options) || options instanceof AbortSignal) return [options, {}]
   const spread = workerOptionsOf(options as object)
   requireOptions(where, spread, known)
   return [Object.fromEntries(Object.entries(options as object).filter(([name]) => !Object.hasOwn(known, name))) as Options, spread]
