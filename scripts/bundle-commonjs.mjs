@@ -6,7 +6,7 @@ import { compile, compiledName, isPackage, loadedByAddress, publishedModules } f
 import { root } from './project.mjs'
 
 /** Packages that have ES modules only become part of the build. */
-const onlyEsModules = /^(hyparquet|get-east-asian-width)(\/|$)/
+const onlyEsModules = /^(hyparquet|hyparquet-writer|get-east-asian-width)(\/|$)/
 
 /** What `require` and the tests of Jest 29 do not have, and its names in src/commonjs.cjs. */
 const replaced = {

@@ -105,7 +105,7 @@ export function offerS3Variables(): void {
   offered.hasObjects = true
 }
 
-export const s3Variables = (): NodeJS.ProcessEnv =>
+export const s3Variables = (): Record<string, string | undefined> =>
   Object.fromEntries(Object.entries(process.env).filter(([name]) => sharedVariable.test(name)))
 
 async function askDriver(question: FileQuestion): Promise<unknown> {
