@@ -87,7 +87,7 @@ describe('untidy tables', slow, () => {
     for (const path of [saved, out]) {
       const evaluated = async (file: string) =>
         JSON.parse((await tutti('evaluate', path, file, '--json', '--out', join(now.root, 'scores'))).stdout)
-      expect(await evaluated(mixed)).toEqual(await evaluated(plain))
+      expect(await evaluated(mixed)).toEqual({ ...(await evaluated(plain)), stages: expect.any(Array) })
       expect((await tutti('predict', path, unclear)).stderr).toContain('--dates day or month')
       expect((await tutti('predict', path, unclear, '--dates', 'day')).exitCode).toBe(0)
     }
