@@ -40,7 +40,7 @@ export const results = {
   data: read('data', 'epyc-avx2'),
   faults: read('faults', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
-  forecastM3: read('forecast', 'm3-epyc-avx2'),
+  forecastM3: read('forecast', 'm3-skylake'),
   jobs: allOf('jobs'),
   kmeans: read('kmeans', 'epyc-avx2'),
   mapReduce: read('map-reduce', 'epyc-avx2'),
