@@ -65,7 +65,9 @@ describe.each(['threads', 'mpi'] as const)('task workers on %s', (fabric) => {
     const table = take(await readTable(start()), 12_000)
     expect(keepSplits(table, firstRow, undefined).summaries.flat()).toEqual(expected)
     writeFileSync(once, '')
-    expect([...start().runBlocking(double, undefined, [1, { once, driver: process.pid }, 3, 4])]).toEqual([2, 'survived', 6, 8])
+    // So many quick items are sent in bunches.
+    const items = Array.from({ length: 300 }, (_, at) => (at === 100 ? { once, driver: process.pid } : at))
+    expect([...start().runBlocking(double, undefined, items)]).toEqual(items.map((_, at) => (at === 100 ? 'survived' : 2 * at)))
     expect(warned).toHaveBeenLastCalledWith(expect.stringMatching(/lost.*take over/), 'TuttiWarning')
     expect(firstRows(table)).toEqual(expected)
     freeSplits(table)

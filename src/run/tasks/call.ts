@@ -17,6 +17,8 @@ export interface OpenItem {
 const mostHeldBytes = { anywhere: 2 ** 25, placed: 2 ** 28 } as const
 /** The number of items that are taken ahead from an iterator, for each worker. */
 const itemsAhead = 3
+/** Quick items are sent in bunches of at most this size and duration, because each message costs the driver time. */
+const largestBunch = { items: 16, ms: 400 } as const
 
 export interface CallLimits {
   /** Maximum number of workers that run items at the same time. */
@@ -33,6 +35,8 @@ export class Call {
   readonly task: TaskAddress
   readonly input: Uint8Array
   readonly limits: CallLimits
+  /** The mean time of the items that were finished last. */
+  itemMs = Infinity
   readonly #places: TaskOptions['places']
   readonly #takesAll: boolean
   /** The items that no worker has, in order. */
@@ -42,6 +46,7 @@ export class Call {
   #numAdded = 0
   #numTaken = 0
   #hasAll = false
+  #hadLoss = false
 
   constructor(
     { module, name }: TaskAddress,
@@ -86,10 +91,23 @@ export class Call {
   }
 
   /**
-   * Removes and returns the next item for a worker. A busy worker gets none of the last items, because another may become idle first.
+   * Removes and returns the next items for a worker. A busy worker gets none of the last items, because another may become idle first.
    * @param ids - The ids of all workers
    */
-  itemFor(id: number, ids: readonly number[], isBusy: boolean): OpenItem | undefined {
+  bunchFor(id: number, ids: readonly number[], isBusy: boolean): OpenItem[] {
+    const quickItems = Math.min(largestBunch.ms, this.limits.timeoutMs / 10) / this.itemMs
+    // The bunches shrink towards the end, so that the workers finish together. After a loss, single items show which one is the cause.
+    const most = this.#hadLoss ? 1 : Math.min(largestBunch.items, quickItems, this.#waiting.length / (3 * ids.length))
+    const bunch: OpenItem[] = []
+    do {
+      const item = this.#itemFor(id, ids, isBusy)
+      if (!item) break
+      bunch.push(item)
+    } while (bunch.length + 1 <= most)
+    return bunch
+  }
+
+  #itemFor(id: number, ids: readonly number[], isBusy: boolean): OpenItem | undefined {
     const places = this.#places
     if (places ? !this.#hasAll : isBusy && this.#waiting.length < ids.length) return undefined
     const alive = new Set(ids)
@@ -104,6 +122,7 @@ export class Call {
 
   /** Takes back the item of a lost worker. */
   retry(item: OpenItem): void {
+    this.#hadLoss = true
     this.#waiting.push(item)
     this.#waiting.sort((a, b) => a.index - b.index)
   }

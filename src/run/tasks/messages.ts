@@ -18,16 +18,26 @@ export type Settings = Pick<
 /** Inputs, items and results are serialised, so that they behave alike on all fabrics. */
 export type ToWorker =
   | { readonly type: 'begin'; readonly call: number; readonly task: TaskAddress; readonly input: Uint8Array }
-  | { readonly type: 'item'; readonly call: number; readonly item: Uint8Array }
+  | { readonly type: 'items'; readonly call: number; readonly items: readonly Uint8Array[] }
   | { readonly type: 'end'; readonly call: number }
   | { readonly type: 'free'; readonly batch: string }
   | ({ readonly type: 'answer' } & Outcome)
 
 export type Outcome = { readonly bytes: Uint8Array; readonly isDeflated?: true } | { readonly error: ErrorJSON }
 
+/** The reply to one message with items. */
+export interface Results {
+  readonly type: 'results'
+  readonly outcomes: readonly Outcome[]
+  /** The time that these items took. */
+  readonly elapsedMs: number
+  readonly cpuSeconds: number
+  readonly memoryBytes: number
+}
+
 /** Results and answers come in the order of their items and questions. */
 export type FromWorker =
-  | ({ readonly type: 'result'; readonly cpuSeconds: number; readonly memoryBytes: number } & Outcome)
+  | Results
   | { readonly type: 'question'; readonly question: unknown }
   | { readonly type: 'warning'; readonly text: string }
 

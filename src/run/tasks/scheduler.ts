@@ -7,13 +7,18 @@ import { counted } from '../../base/text/format.ts'
 import { warn, warnOnce } from '../../base/warn.ts'
 import { answerAtOnce } from '../../data/splits/answer-worker.ts'
 import type { Call, OpenItem } from './call.ts'
-import type { FromSupervisor, FromWorker, Outcome, Settings, ToWorker } from './messages.ts'
+import type { FromSupervisor, FromWorker, Outcome, Results, Settings, ToWorker } from './messages.ts'
 import { Supervisor } from './supervisor.ts'
+
+interface Bunch {
+  readonly call: Call
+  readonly items: readonly OpenItem[]
+}
 
 interface Member {
   readonly port: MessagePort
-  /** The item that the worker runs, and perhaps its next one. */
-  readonly items: OpenItem[]
+  /** The bunch that the worker runs, and perhaps its next one. */
+  readonly bunches: Bunch[]
   /** The calls whose input it has. */
   readonly calls: Set<Call>
   cpuSeconds: number
@@ -115,22 +120,23 @@ export class Scheduler {
   poll(timeoutMs: number): void {
     const now = performance.now()
     for (const member of this.#members.values())
-      if (member.items.length > 0) member.silentMs += Math.min(longestPollMs, now - this.#polledMs)
+      if (member.bunches.length > 0) member.silentMs += Math.min(longestPollMs, now - this.#polledMs)
     this.#polledMs = now
     this.#supervisor?.poll(timeoutMs)
-    for (const [id, { items, silentMs }] of this.#members)
-      if (items[0] && silentMs > items[0].call.limits.timeoutMs) this.#timeOut(id, items[0].call.limits.timeoutMs)
+    for (const [id, { bunches, silentMs }] of this.#members)
+      if (bunches[0] && silentMs > bunches[0].call.limits.timeoutMs) this.#timeOut(id, bunches[0].call.limits.timeoutMs)
   }
 
-  /** Gives each worker an item, and then a second one, so that it need not wait for the driver. */
+  /** Gives each worker a bunch of items, and then a second one, so that it need not wait for the driver. */
   dispatch(): void {
     if (this.#loss && this.#calls.size > 0) this.#restart(this.#loss)
     const ids = [...this.#members.keys()]
-    for (const numItems of [0, 1]) {
+    for (const numBunches of [0, 1]) {
       for (const [id, member] of this.#members) {
         for (const call of this.#calls.keys()) {
-          const item = member.items.length === numItems && this.#mayJoin(member, call) && call.itemFor(id, ids, numItems > 0)
-          if (item) assign(member, item)
+          if (member.bunches.length !== numBunches || !this.#mayJoin(member, call)) continue
+          const items = call.bunchFor(id, ids, numBunches > 0)
+          if (items.length > 0) assign(member, { call, items })
         }
       }
     }
@@ -138,7 +144,7 @@ export class Scheduler {
 
   #mayJoin(member: Member, call: Call): boolean {
     if (call.limits.workers >= this.#members.size) return true
-    const others = [...this.#members.values()].filter((other) => other !== member && other.items.some((item) => item.call === call))
+    const others = [...this.#members.values()].filter((other) => other !== member && other.bunches.some((bunch) => bunch.call === call))
     return others.length < call.limits.workers
   }
 
@@ -175,7 +181,7 @@ export class Scheduler {
   }
 
   #add(id: number, port: MessagePort): void {
-    const member: Member = { port, items: [], calls: new Set(), cpuSeconds: 0, memoryBytes: 0, silentMs: 0 }
+    const member: Member = { port, bunches: [], calls: new Set(), cpuSeconds: 0, memoryBytes: 0, silentMs: 0 }
     this.#members.set(id, member)
     this.#supervisor?.listen(port, (message: FromWorker) => this.#fromWorker(member, message))
   }
@@ -183,8 +189,9 @@ export class Scheduler {
   #lose(ids: readonly number[], error: ErrorJSON): void {
     const lost = ids.flatMap((id) => this.#members.get(id) ?? [])
     for (const id of ids) this.#members.delete(id)
-    for (const { port, items } of lost) {
+    for (const { port, bunches } of lost) {
       this.#supervisor?.drop(port)
+      const items = bunches.flatMap((bunch) => bunch.items)
       if (items[0] && ++items[0].losses === mostLosses && this.#settings.restarts === undefined) {
         const message = `${error.message}; this happened ${mostLosses} times on the same rows (check the memory of the hosts, or use fewer workers)`
         this.#settle(items.shift()!, { error: { ...error, message } })
@@ -196,16 +203,22 @@ export class Scheduler {
 
   #fromWorker(member: Member, message: FromWorker): void {
     member.silentMs = 0
-    if (message.type === 'warning') warnOnce(member.items[0]?.call ?? this, message.text)
+    if (message.type === 'warning') warnOnce(member.bunches[0]?.call ?? this, message.text)
     else if (message.type === 'question') send(member, { type: 'answer', ...answerTo(message.question) })
-    else {
-      if ('bytes' in message) this.usage.receivedBytes += message.bytes.length
-      this.usage.cpuSeconds += message.cpuSeconds - member.cpuSeconds
-      member.cpuSeconds = message.cpuSeconds
-      member.memoryBytes = message.memoryBytes
-      this.#settle(member.items.shift()!, message)
-      this.dispatch()
+    else this.#takeResults(member, message)
+  }
+
+  #takeResults(member: Member, message: Results): void {
+    const { call, items } = member.bunches.shift()!
+    call.itemMs = message.elapsedMs / items.length
+    this.usage.cpuSeconds += message.cpuSeconds - member.cpuSeconds
+    member.cpuSeconds = message.cpuSeconds
+    member.memoryBytes = message.memoryBytes
+    for (const [at, outcome] of message.outcomes.entries()) {
+      if ('bytes' in outcome) this.usage.receivedBytes += outcome.bytes.length
+      this.#settle(items[at]!, outcome)
     }
+    this.dispatch()
   }
 
   #settle(item: OpenItem, outcome: Outcome): void {
@@ -218,12 +231,12 @@ function send({ port }: Member, message: ToWorker): void {
   port.postMessage(message)
 }
 
-function assign(member: Member, item: OpenItem): void {
-  const { call } = item
+function assign(member: Member, bunch: Bunch): void {
+  const { call, items } = bunch
   if (!member.calls.has(call)) send(member, { type: 'begin', call: call.id, task: call.task, input: call.input })
   member.calls.add(call)
-  member.items.push(item)
-  send(member, { type: 'item', call: call.id, item: item.bytes })
+  member.bunches.push(bunch)
+  send(member, { type: 'items', call: call.id, items: items.map(({ bytes }) => bytes) })
 }
 
 function answerTo(question: unknown): Outcome {

@@ -1,13 +1,13 @@
 import { deflateRawSync } from 'node:zlib'
 import type { RankModule } from '../../fabric/launch.ts'
-import type { FromWorker, ToWorker } from './messages.ts'
+import type { Outcome, ToWorker } from './messages.ts'
 import { TaskServer } from './task-server.ts'
 
 /** A task worker on `mpi` or `hybrid`. It waits for the driver outside MPI, so it needs no processor time while it is idle. */
 export const rankModule: RankModule<{ readonly firstId: number; readonly threadsPerProcess: number; readonly isLocal: boolean }, void> = {
   *run(own) {
     const server = new TaskServer(own.job.firstId + own.rank, 1 / own.job.threadsPerProcess, (message) =>
-      own.emit(own.job.isLocal ? message : deflated(message)),
+      own.emit(own.job.isLocal || message.type !== 'results' ? message : { ...message, outcomes: message.outcomes.map(deflated) }),
     )
     for (;;) {
       const messages = (yield own.ask(own.rank)) as readonly ToWorker[]
@@ -17,7 +17,7 @@ export const rankModule: RankModule<{ readonly firstId: number; readonly threads
 }
 
 /** Compresses results of the size of samples and summaries. Larger ones are predictions, which would cost the driver too much time. */
-function deflated(message: FromWorker): FromWorker {
-  if (!('bytes' in message) || message.bytes.length < 2 ** 10 || message.bytes.length > 2 ** 19) return message
-  return { ...message, bytes: deflateRawSync(message.bytes, { level: 3 }), isDeflated: true }
+function deflated(outcome: Outcome): Outcome {
+  if (!('bytes' in outcome) || outcome.bytes.length < 2 ** 10 || outcome.bytes.length > 2 ** 19) return outcome
+  return { bytes: deflateRawSync(outcome.bytes, { level: 3 }), isDeflated: true }
 }

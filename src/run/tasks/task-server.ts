@@ -41,8 +41,8 @@ export class TaskServer {
         })
         return
       }
-      case 'item':
-        this.#work = this.#work.then(() => this.#run(message.call, message.item))
+      case 'items':
+        this.#work = this.#work.then(() => this.#run(message.call, message.items))
         return
       case 'free':
         this.#work = this.#work.then(() => thisWorker.store.free(message.batch))
@@ -63,17 +63,23 @@ export class TaskServer {
     return this.#work
   }
 
-  async #run(call: number, item: Uint8Array): Promise<void> {
+  async #run(call: number, items: readonly Uint8Array[]): Promise<void> {
+    const started = performance.now()
+    const outcomes: Outcome[] = []
+    for (const item of items) outcomes.push(await this.#outcomeOf(call, item))
+    const memoryBytes = this.#share && this.#share * process.memoryUsage.rss()
+    const { cpuSeconds } = usageNow(this.#share === 1)
+    this.#send({ type: 'results', outcomes, elapsedMs: performance.now() - started, cpuSeconds, memoryBytes })
+  }
+
+  async #outcomeOf(call: number, item: Uint8Array): Promise<Outcome> {
     // The call may have ended while the last item ran.
     await setImmediate()
-    let outcome: Outcome
     try {
-      outcome = { bytes: serialize(await this.#calls.get(call)?.(deserialize(item))) }
+      return { bytes: serialize(await this.#calls.get(call)?.(deserialize(item))) }
     } catch (error) {
-      outcome = { error: errorToJSON(error, thisWorker.id) }
+      return { error: errorToJSON(error, thisWorker.id) }
     }
-    const memoryBytes = this.#share && this.#share * process.memoryUsage.rss()
-    this.#send({ type: 'result', cpuSeconds: usageNow(this.#share === 1).cpuSeconds, memoryBytes, ...outcome })
   }
 
   async #ask(question: unknown): Promise<unknown> {
