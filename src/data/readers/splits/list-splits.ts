@@ -18,6 +18,8 @@ interface SplitSize {
 const leastBytes = 2 ** 14
 /** Above this number, the splits grow, because the driver has work for each of them. */
 const manySplits = 64
+/** Each split decodes whole pages of Parquet, which have at least 20,000 rows. So shorter splits would decode each page many times. */
+const leastParquetRows = 50_000
 
 /** Divides a table into splits, which depend only on its files. Undefined unless it is CSV, JSON Lines or Parquet. */
 export async function listSplits(path: string, options: CsvOptions = {}, size: SplitSize = {}): Promise<FileSplit[] | undefined> {
@@ -42,9 +44,11 @@ export async function splitFiles(
   if (reader === 'json' && !(await startsWithRecord(largest.name))) return undefined
   await using file = await openRawFile(largest.name)
   const isCut = await canBeCut(file, encoding)
+  const table = reader === 'parquet' ? await parquetSize(largest.name) : undefined
   // Compressed text has about a quarter of its size.
-  const growth = reader === 'parquet' ? Math.max(1, (4 * (await parquetSize(largest.name)).values) / largest.sizeBytes) : isCut ? 1 : 4
-  const usual = Math.max(leastBytes, mostBytesInMemory() / 2)
+  const growth = table ? Math.max(1, (4 * table.values) / largest.sizeBytes) : isCut ? 1 : 4
+  const pageBytes = table?.rows ? (4 * leastParquetRows * table.values) / table.rows : 0
+  const usual = Math.max(leastBytes, mostBytesInMemory() / 2, Math.min(pageBytes, 2 * mostBytesInMemory()))
   const bytes = (splitBytes ?? Math.max(usual, Math.min(2 ** 25, (growth * totalBytes(files)) / manySplits))) / growth
   return Array.from(groupsOf(wholes, bytes, isCut), (pieces) => ({ reader, pieces, isAlone: files.length === 1 }))
 }
