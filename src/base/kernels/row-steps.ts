@@ -10,7 +10,8 @@ const [pieceValues, mostColumns, mostValues] = [2 ** 12, 2 ** 12, 2 ** 19]
 
 /** Whether the functions of this file accept the values, and pay for their copies. @param work - Number of operations */
 export function suitsKernel(values: ArrayLike<number>, width = 1, work = values.length): values is Float32Array {
-  return values instanceof Float32Array && work >= 2 ** 16 && width <= mostColumns
+  // A block of a large table has a little fewer than 2¹⁶ values.
+  return values instanceof Float32Array && work >= 2 ** 15 && width <= mostColumns
 }
 
 function layOut() {
@@ -31,6 +32,23 @@ export function areFinite(values: Float32Array): boolean {
     if (!Number.isFinite(wasm.sumFloat32(rows.byteOffset, Math.min(pieceValues, values.length - at)))) return false
   }
   return true
+}
+
+/** Widens the limits of each column to its finite values in these rows. */
+export function widenByKernel(values: Float32Array, least: Float64Array, most: Float64Array): void {
+  memory ??= layOut()
+  const { wasm, rows, results } = memory
+  const width = least.length
+  const [lows, highs] = [results.subarray(0, width), results.subarray(mostColumns, mostColumns + width)]
+  lows.set(least)
+  highs.set(most)
+  for (let at = 0, step = width * Math.ceil(pieceValues / width); at < values.length; at += step) {
+    const some = values.subarray(at, at + step)
+    rows.set(some)
+    wasm.widenLimits(rows.byteOffset, some.length / width, width, lows.byteOffset, highs.byteOffset)
+  }
+  least.set(lows)
+  most.set(highs)
 }
 
 /** Scales rows, which are sparse if they have `starts`, to the Euclidean length 1. Returns false if the kernel cannot do that. */

@@ -63,7 +63,7 @@ function pickedByWorkers({ recipe, blockRows }: LazyRows, numbers: RowNumbers): 
   const { pick, workers } = holderOf(recipe) ?? {}
   if (!pick || !(numbers instanceof Int32Array) || numbers.length === 0) return undefined
   const span = countOf(spanOf(numbers))
-  const [areFew, areFar] = [8 * numbers.length < span, span > 32 * blockRows]
+  const [areFew, areFar] = [2 * numbers.length < span, span > Math.min(32 * blockRows, 2 ** 18)]
   if (!(workers?.isLocal ? areFew && areFar : areFew || areFar)) return undefined
   const { rising, places } = sorted(numbers)
   const order = new Int32Array(numbers.length)

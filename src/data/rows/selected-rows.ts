@@ -1,9 +1,10 @@
 /** Lazy rows that pass a filter. Each split finds its own when it is first read, so no thread has a list of all. */
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
-import { denseRows, type LazyRows, lazyTensor, rowLength, type TensorType } from '../disk/lazy-tensor.ts'
+import { denseRows, type LazyRows, lazyOf, lazyTensor, rowLength, type TensorType } from '../disk/lazy-tensor.ts'
 import type { RowSet } from '../disk/row-set.ts'
 import { joinSparse, type SparseRows, sparseFeatures, sparseOf } from '../sparse.ts'
+import { rangeOf } from '../splits/range-of.ts'
 import { countOf, type RowRange } from './row-numbers.ts'
 import { passingRows, type RowFilter } from './row-filter.ts'
 
@@ -35,9 +36,7 @@ function rowsOfSplit({ id, filter, isRest, from }: Selection, index: number, all
   const set = recent.get(key) ?? passingRows(filter, by && lazyTensor(by), range)
   recent.set(key, set)
   if (recent.size > mostRecent) recent.delete(recent.keys().next().value!)
-  const { dtype, shape, blockRows, isSparse = false } = all
-  const read = (start: number, end: number): Tensor => all.read(range.start + start, range.start + end)
-  return (isRest ? set.complement(countOf(range)) : set).of({ dtype, shape, blockRows, isSparse, read })
+  return (isRest ? set.complement(countOf(range)) : set).of(lazyOf(rangeOf(lazyTensor(all), range))!)
 }
 
 /** @param by - The label or group of each row of `all` */

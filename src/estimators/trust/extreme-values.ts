@@ -5,7 +5,8 @@ import type { Dataset } from '../../data/dataset.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { nearDistance, valueText } from './profile.ts'
-import { type SampledColumn, sampleColumns, checkedRows, evenRows, isCheckable, rowsAtHand, rangesOf } from './sample.ts'
+import { type SampledColumn, sampleColumns, checkedRows, evenRows, isCheckable, rowsAtHand } from './sample.ts'
+import { columnRanges } from './column-ranges.ts'
 import type { Warning } from './warning.ts'
 import { type Band, bandsOutside, distance, type Place, type Range } from './column-passes.ts'
 import { takeOf } from '../../data/rows/take.ts'
@@ -51,7 +52,7 @@ function suspectTarget(data: Dataset): Suspect[] {
 function suspectFeatures(data: Dataset): Suspect[] {
   const columns = sampleColumns(data).columns.filter(({ words }) => !words)
   if (columns.length === 0) return []
-  const [kinds, ranges] = [columnKinds(tableOf(data)), rangesOf(data)]
+  const [kinds, ranges] = [columnKinds(tableOf(data)), columnRanges(data)]
   return columns.flatMap((column) => {
     const range = ['number', 'date'].includes(kinds[column.at].kind) && usualRange(column)
     return !range || ranges[column.at].every((limit) => isNear(column, range, limit)) ? [] : { column, place: column.at, range }

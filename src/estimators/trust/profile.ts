@@ -6,7 +6,8 @@ import { widthOf } from '../../data/sparse.ts'
 import { type ColumnInfo, tableOf } from '../../data/preprocessing/table.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
-import { type SampledColumn, sampleColumns, rangesOf } from './sample.ts'
+import { type SampledColumn, sampleColumns } from './sample.ts'
+import { columnRanges } from './column-ranges.ts'
 import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
 import { isDated } from '../../data/preprocessing/cell-formats.ts'
@@ -71,7 +72,7 @@ export function namesOf(data: Dataset): Profile {
 /** Summarises the columns of a table. It leaves out ids, unique texts and numbers that count time, because new rows are expected to have new ones. */
 export function profileOf(data: Dataset): Profile {
   const { columns } = sampleColumns(data)
-  const ranges = columns.length === 0 ? [] : rangesOf(data)
+  const ranges = columns.length === 0 ? [] : columnRanges(data)
   const isUnique = ({ words, values }: SampledColumn): boolean =>
     words !== undefined && new Set(values).size >= Math.max(wordBins, 0.9 * values.length)
   const compared = columns.filter((column) => isDated(column) || (timeDirection(column) === 0 && !isUnique(column)))

@@ -1,4 +1,4 @@
-import type { Dataset } from '../../data/dataset.ts'
+import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
 import { takeOf } from '../../data/rows/take.ts'
@@ -8,8 +8,7 @@ import { word } from '../../base/rng.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import type { Split } from '../../data/splits/over-splits.ts'
 import { lazyWeightsOf } from '../../data/rows/lazy-weights.ts'
-import { type Survey, survey } from './survey.ts'
-import { workersOfRows } from '../../data/splits/holders.ts'
+import { RememberedPass } from '../../data/splits/remembered-pass.ts'
 
 const sampleStream = 42
 
@@ -37,11 +36,10 @@ export const evenValues = (values: ArrayLike<number>, most: number): Float64Arra
 /** Copies the rows of {@link evenRows} into memory, in their order. */
 export function evenSample(data: Dataset, most: number): Dataset {
   const rows = evenRows(data.rows, most)
-  if (workersOfRows(data)) return withRows(data, survey(data, rows))
   return withRows(data, { features: takeOf(data.features, rows), target: data.target && takeOf(data.target, rows) })
 }
 
-const withRows = (data: Dataset, { features, target }: Omit<Survey, 'limits'>): Dataset =>
+const withRows = (data: Dataset, { features, target }: Readonly<{ features: Dataset['features']; target: Dataset['target'] }>): Dataset =>
   changeDataset(data, { features, target, source: undefined, test: undefined })
 
 /** A feature column with the values of a sample of the rows. */
@@ -61,31 +59,18 @@ export const checkedRows = (width: number): number => Math.max(fewestRows, Math.
 
 /** The driver receives this share of the rows of a large table, but at least `rows`, and at most {@link checkedRows}. */
 const received = { share: 5e-4, rows: 2000 } as const
-const surveys = new WeakMap<Dataset['features'], Survey & { readonly of: Dataset['target'] }>()
+const samples = new RememberedPass<Tensor>()
 
-function sharedSurvey(data: Dataset): Survey {
-  const known = surveys.get(data.features)
-  if (known && known.of === data.target) return known
-  const most = Math.min(checkedRows(widthOf(data)), Math.max(received.rows, Math.floor(received.share * data.rows)))
-  const found = { ...survey(data, evenRows(data.rows, most)), of: data.target }
-  surveys.set(data.features, found)
-  return found
+function sharedSample<T extends Tensor>(tensor: T, count: number): T {
+  const known = samples.get(tensor)
+  return (known?.shape[0] === count ? known : samples.set(tensor, takeOf(tensor, evenRows(tensor.shape[0], count)))) as T
 }
 
 /** The rows that the driver may look at: a table in memory itself, or one sample of a large table, which all callers share. */
 export function rowsAtHand(data: Dataset): Dataset {
   if (!lazyOf(data.features)) return data
-  const found = sharedSurvey(data)
-  if (!data.target || lazyOf(data.target)) return withRows(data, found)
-  // A target in memory may have changed since the survey.
-  return withRows(data, { ...found, target: takeOf(data.target, evenRows(data.rows, found.features.shape[0])) })
-}
-
-/** The smallest and the largest finite value of each column of dense rows. All rows are read, because a sample would miss the extremes. */
-export function rangesOf(data: Dataset): (readonly [low: number, high: number])[] {
-  const [least, most] = (lazyOf(data.features) ? sharedSurvey(data) : survey(data, new Int32Array(0))).limits
-  const { scale, shift } = data.normalize
-  return Array.from(least, (value, at) => [value * scale + shift, most[at] * scale + shift])
+  const count = Math.min(data.rows, checkedRows(widthOf(data)), Math.max(received.rows, Math.floor(received.share * data.rows)))
+  return withRows(data, { features: sharedSample(data.features, count), target: data.target && sharedSample(data.target, count) })
 }
 
 /** Whether the columns of a dataset can be checked. Images, token ids, sparse rows and very wide tables cannot. */

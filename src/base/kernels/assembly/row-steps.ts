@@ -39,6 +39,24 @@ function normalizeRow(at: usize, end: usize, squares: f64): void {
   if (at < end) store<f32>(at, (factor * load<f32>(at)) as f32)
 }
 
+/** Widens the float32 limits of each column to its finite values. They need room for a multiple of four columns. */
+export function widenLimits(rows: usize, n: usize, width: usize, lows: usize, highs: usize): void {
+  const step = width << 2
+  for (let column: usize = 0; column < step; column += 16) {
+    let low = v128.load(lows + column)
+    let high = v128.load(highs + column)
+    for (let at = rows + column; at < rows + n * step; at += step) {
+      // An infinite value becomes NaN, which loses every comparison.
+      const four = v128.load(at)
+      const finite = f32x4.sub(four, f32x4.sub(four, four))
+      low = f32x4.pmin(low, finite)
+      high = f32x4.pmax(high, finite)
+    }
+    v128.store(lows + column, low)
+    v128.store(highs + column, high)
+  }
+}
+
 /** For each pair of columns, writes three pairs of sums: of x − origin, of its square, and of its product with the target. */
 export function correlateColumns(rows: usize, n: usize, width: usize, origin: usize, targets: usize, into: usize): void {
   for (const last = rows + (width << 2); rows < last; rows += 8, origin += 16, into += 48) {
