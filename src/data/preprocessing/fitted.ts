@@ -97,6 +97,7 @@ export class Transformation {
   readonly #width: number
   readonly #judgedRows: number
   readonly #blockRows: number
+  readonly #kernels: readonly (ScaledColumns | undefined)[]
   /** A buffer for one block of every used column. */
   readonly #scratch: Float64Array
 
@@ -111,6 +112,7 @@ export class Transformation {
       throw new DataError('ColumnTransformer: no column is left — expected at least one that becomes a feature, got none')
     this.#judgedRows = Math.min(rows.rows, judgedRows)
     this.#blockRows = Math.min(rows.rows, rows.blockRows ?? this.#judgedRows, mostRows)
+    this.#kernels = rows.floats ? this.#parts.map((part) => scaledPart({ ...rows, blockRows: this.#blockRows }, part)) : []
     const byColumns = fitted.parts.filter((part) => !readsStored(this.#table, part))
     this.#scratch = new Float64Array(this.#blockRows * byColumns.reduce((sum, { columns }) => sum + columns.length, 0))
   }
@@ -153,9 +155,8 @@ export class Transformation {
   lazy(isSparse: boolean): LazyRows {
     const [table, width, blockRows] = [this.#table, this.#width, this.#blockRows]
     const type = { dtype: table.dtype, shape: [table.rows, width] }
-    const kernels = this.#parts.map((part) => scaledPart(table, part))
     if (!isSparse) {
-      const rows = denseRows(type, (start, end, into) => writeDense(this.#pieces(start, end, kernels), width, into.fill(0)))
+      const rows = denseRows(type, (start, end, into) => writeDense(this.#pieces(start, end), width, into.fill(0)))
       return { ...rows, blockRows: Math.min(rows.blockRows, blockRows) }
     }
     const join = sparseJoiner(table.dtype, true)
@@ -163,14 +164,14 @@ export class Transformation {
       ...type,
       blockRows,
       isSparse,
-      read: (start, end) => sparseFeatures(join(this.#pieces(start, end, kernels)), width, table.name),
+      read: (start, end) => sparseFeatures(join(this.#pieces(start, end)), width, table.name),
     }
   }
 
-  #pieces(start: number, end: number, kernels: readonly (ScaledColumns | undefined)[] = []): readonly Piece[] {
+  #pieces(start: number, end: number): readonly Piece[] {
     let used = 0
     const room = (): Float64Array => this.#scratch.subarray(used * (end - start), ++used * (end - start))
-    const table = this.#table
+    const [table, kernels] = [this.#table, this.#kernels]
     const ofPart = (part: Part, place: number): readonly Piece[] => {
       const scaled = kernels[place]?.scale(table.floats!.read(start, end))
       // All kernels write into the same memory.

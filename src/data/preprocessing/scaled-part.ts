@@ -51,7 +51,8 @@ function summing(table: Table, { columns: [column], steps, passes: [{ pass }] }:
 
 /** A kernel for those requests that need only the sums of one column, if there are any. */
 export function summingKernel(table: Table, requests: readonly Request[]) {
-  if (!table.floats) return undefined
+  // The kernel adds in another order, which would change the last digits of tables in memory.
+  if (!table.floats || table.blockRows === undefined) return undefined
   const summed = requests.map((request) => ({ request, scaling: summing(table, request) })).filter(({ scaling }) => scaling)
   const columns = summed.map(({ request }) => request.columns[0])
   const kernel = kernelFor(table, columns, (at) => summed[at].scaling)

@@ -1,4 +1,6 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
+import { suitsKernel } from '../../base/kernels/row-steps.ts'
+import { upTo } from '../../base/up-to.ts'
 import { cellFault } from '../cell-fault.ts'
 import { numbersAmong } from '../readers/table-options.ts'
 import { lackingColumns, uniqueNames } from './column-names.ts'
@@ -69,7 +71,7 @@ export interface Table {
   readonly groups?: Table
   /** For rows on the disk: a faster `read` for a few runs of rows, which it remembers. */
   readonly readRuns?: ((column: number, runs: readonly RowRange[]) => Float64Array) | undefined
-  /** Direct access to blocks of rows, if they are float32 on the disk. `places` is undefined for a column whose values `read` converts. */
+  /** Direct access to blocks of rows, if they are many and float32. `places` is undefined for a column whose values `read` converts. */
   readonly floats?:
     | {
         readonly width: number
@@ -133,10 +135,7 @@ function tableOfDataset(dataset: Dataset): Table {
         readRows: (start, end) => (lazy ? blockOf(lazy.read(start, end) as Dataset['features']) : blockOf(features, start, end)),
         isSparse: isSparse(features),
       }),
-    ...(lazy?.dtype === 'float32' &&
-      isUnscaled && {
-        floats: { width, places: [...columns.keys()], read: (start, end) => lazy.read(start, end).values as Float32Array },
-      }),
+    floats: isUnscaled ? floatsOf(features, width) : undefined,
     read(column, start, end, into = new Float64Array(end - start)) {
       if (!lazy) copyColumn(features.values, start * width + column, width, into, 0, end - start)
       else if (strip && end - start > lazy.blockRows) into.set(strip(column, start, end))
@@ -150,6 +149,13 @@ function tableOfDataset(dataset: Dataset): Table {
       return into
     },
   }
+}
+
+function floatsOf(features: Dataset['features'], width: number): Table['floats'] {
+  const lazy = lazyOf(features)
+  if (lazy ? lazy.dtype !== 'float32' : isSparse(features) || !suitsKernel(features.values, width)) return undefined
+  const read = (start: number, end: number) => lazy?.read(start, end).values ?? features.values.subarray(start * width, end * width)
+  return { width, places: upTo(width), read: (start, end) => read(start, end) as Float32Array }
 }
 
 /** Above this width, the columns of rows on the disk are read in strips. */
