@@ -43,6 +43,8 @@ export interface Family {
   starts(shape: TableShape): readonly Candidate[]
   /** Changes the default for the early model, which must be ready within seconds. */
   readonly early?: Candidate
+  /** Changes a start so that it learns about as much with `share` of its iterations. This works only on many rows. */
+  shorter?(start: Candidate, share: number): Candidate
   /**
    * Two options choose the preprocessing, and are not passed to the estimator. With `scaling: 'range'`, numbers are scaled to 0 … 1 instead
    * of standardised. With `columns: 'lean'`, each column of words gives one plain number.
@@ -93,6 +95,10 @@ export const families: Readonly<Record<string, Family>> = {
       return isPositive ? starts.flatMap((start) => losses.map((loss) => ({ ...start, loss }))) : starts
     },
     early: { learningRate: 0.25, maxIter: 25, maxLeafNodes: 8 },
+    shorter: ({ learningRate, maxIter }, share) => ({
+      learningRate: Number((Number(learningRate) / share).toPrecision(2)),
+      maxIter: Math.round(share * Number(maxIter)),
+    }),
     space: ({ rows, isPositive, derived }) => ({
       learningRate: logScale(0.02, 0.25),
       maxIter: logCount(60, 600),

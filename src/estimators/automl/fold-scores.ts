@@ -35,6 +35,8 @@ export interface Entry {
   loss: number
   /** The metric on all folds; absent until they are scored. */
   score?: number
+  /** The entry that this one replaces with fewer iterations. */
+  shortens?: Entry
   /** Why the entry was given up. */
   problem?: string
 }

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { upTo } from '../../base/up-to.ts'
+import type { SearchTrial } from '../../systems/search/autofit.ts'
 import { keepsLimit, overrunText } from './final-time.ts'
 import { ModelSearch } from './model-search.ts'
 import type { SearchSite } from './search-setup.ts'
@@ -15,12 +16,12 @@ const trials: Record<string, { seconds: number; quality: number }> = {
 }
 
 /** Starts a search of one minute. @param growth - The rows of the final fit, divided by those of a trial */
-function start(growth: number, spentSeconds: number) {
-  const large = { spentSeconds, refitRows: [100 * growth], refitWorkers: 1, scoredRows: 0 }
+function start(growth: number, spentSeconds: number, request = {}, workers = 1) {
+  const large = { spentSeconds, refitRows: [100 * growth], refitWorkers: workers, scoredRows: 0 }
   const columns = { numbers: [], codes: [], fewCodes: [], unscaled: [] }
-  const input = { folds, columns, large, estimators: ['ridge', 'random-forest'], isEager: true }
+  const input = { folds, columns, large, estimators: ['ridge', 'random-forest'], isEager: true, ...request }
   const options = { seconds: 60, trials: 0, members: 7, heldOutFolds: 0 }
-  const site = { rows: 200, width: 1, classes: 0, seed: 1, worldSize: 1, data: { targets }, journal: { next() {}, append() {} } }
+  const site = { rows: 200, width: 1, classes: 0, seed: 1, worldSize: workers + 1, data: { targets }, journal: { next() {}, append() {} } }
   const searcher = new ModelSearch({ ...site, input, options } as unknown as SearchSite)
   return { searcher, large }
 }
@@ -62,4 +63,50 @@ it('ends after the first model if even that cannot keep the limit, and says why'
   const { ids, large, spent, more } = search(400, 5)
   expect([ids, spent, more, keepsLimit(60, spent, more)]).toEqual([['ridge'], 6, 160, false])
   expect(overrunText(large, 60, spent, more)).toContain('raise --minutes to 5')
+})
+
+/** Plays a search of one minute with the times of boosting on three million rows. The second fold of the default ends before the first. */
+function boost({ workers = 2, growth = 24, shortQuality = 0.89, set = {} }) {
+  const id = 'hist-gradient-boosting'
+  const { searcher } = start(growth, 4, { estimators: [id, 'ridge'], fixed: { [id]: set }, folds: [...folds, halves] }, workers)
+  const running: { trial: SearchTrial; fitSeconds: number; quality: number; end: number }[] = []
+  let now = 0
+  for (;;) {
+    const trial = running.length < workers && searcher.next(now)
+    if (trial) {
+      const trees = Number(trial.model.options?.['maxIter'])
+      const { seconds, quality } = trials[trial.model.kind] ?? { seconds: 0.6 + 0.042 * trees, quality: trees < 60 ? shortQuality : 0.9 }
+      running.push({ trial, fitSeconds: seconds, quality, end: now + Math.min(seconds * (1 - trial.fold / 100), trial.limitSeconds ?? 60) })
+      continue
+    }
+    const ended = running.sort((a, b) => a.end - b.end).shift()
+    if (!ended) break
+    now = ended.end
+    const { fitSeconds, quality } = ended
+    const predictions = Float64Array.from(folds[ended.trial.fold % 2][1], (row) => quality * targets[row])
+    const isLate = fitSeconds > (ended.trial.limitSeconds ?? 60)
+    searcher.done(ended.trial, { scores: [], predictions, fitSeconds, scoreSeconds: 0, ...(isLate && { isLate }) })
+  }
+  const { members, seconds, shortened } = searcher.outcome().chosen
+  return { trees: members[0].model.options?.['maxIter'], seconds: 4 + now + seconds!, isShortened: shortened === id }
+}
+
+it.each([
+  [1, 24, 30],
+  [2, 24, 60],
+  [3, 60, 30],
+])('keeps the limit with fewer trees on %i workers', (workers, growth, trees) => {
+  const found = boost({ workers, growth })
+  expect(found).toMatchObject({ trees, isShortened: true })
+  expect(Math.abs(found.seconds - 60)).toBeLessThan(6)
+})
+
+it.each([
+  ['they fit into the limit', { growth: 15 }],
+  ['the user has set them', { set: { maxIter: 100 } }],
+  ['the user has set the learning rate', { set: { learningRate: 0.1 } }],
+  ['fewer are much worse', { growth: 40, shortQuality: 0.6 }],
+  ['fewer diverge', { growth: 40, shortQuality: Number.NaN }],
+])('keeps all trees if %s', (_, options) => {
+  expect(boost(options)).toMatchObject({ trees: 100, isShortened: false })
 })

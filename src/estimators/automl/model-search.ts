@@ -2,7 +2,8 @@
  * Decides which trial `autofit` runs next. Rank 0 of `automl-autofit` loads this file.
  *
  *   1. time each family on growing samples, if the table is large; a family that is too slow keeps a sample or is left out
- *   2. screen the default of each family on the first folds; the first family gets all folds, so that a model exists early
+ *   2. screen the default of each family on the first folds; the first family gets all folds, so that a model exists early;
+ *      if its first fold shows that the final fits would break the time limit, a version with fewer iterations replaces it
  *   3. promote the best third of each family to the remaining folds                          successive halving
  *   4. pick the family that is furthest behind its share of the time, which grows with its rank,
  *      and screen its next start, or else the suggestion of TPE                              model-based search
@@ -22,7 +23,7 @@ import { describeMember } from './describe-member.ts'
 import { heldOutLosses, outcomeOf, type SearchOutcome } from './search-outcome.ts'
 import { signed } from './search-metrics.ts'
 import { type SearchSetup, type SearchSite, setupOfSite } from './search-setup.ts'
-import { affordable, finalSeconds, prepareSeconds, refitSeconds, secondsToSpend, usefulSeconds } from './final-time.ts'
+import { affordable, affordableShare, finalSeconds, prepareSeconds, refitSeconds, secondsToSpend, usefulSeconds } from './final-time.ts'
 import { sumOf } from '../../base/sums.ts'
 
 /** The state of one family. */
@@ -83,6 +84,9 @@ export class ModelSearch implements Searcher {
   #entriesPerOption = entriesPerOption
   /** For a large table: the time that is left for trials and final fits. */
   #toSpend: number | undefined
+  #mayShorten = true
+  /** The shorter version of the first model, until the two have been compared. */
+  #unchecked: Entry | undefined
 
   constructor(site: SearchSite) {
     const setup = setupOfSite(site)
@@ -198,6 +202,8 @@ export class ModelSearch implements Searcher {
     const { large, seconds: limit } = this.#setup
     if (!large || limit === undefined) return
     this.#toSpend = secondsToSpend(large, limit, seconds)
+    this.#shortenFirst(this.#toSpend)
+    this.#checkShorter()
     if (!this.#hasModel) return
     const screened = this.#entries.filter((entry) => !isComplete(entry) && entry.results[0] && entry.problem === undefined)
     const timed = [...this.#complete, ...screened]
@@ -208,6 +214,41 @@ export class ModelSearch implements Searcher {
         entry.problem = unaffordable
         delete entry.screenLoss
       }
+  }
+
+  /** Replaces the first model after its first trial, if it needs more than `seconds`. Options that the user has set never change. */
+  #shortenFirst(seconds: number): void {
+    const first = this.#entries.at(1)
+    if (!this.#mayShorten || !first?.results.some(Boolean)) return
+    this.#mayShorten = false
+    const { large, fixed, trials = Number.POSITIVE_INFINITY, folds } = this.#setup
+    const branch = this.#branchOf(first.id)!
+    const share = affordableShare(first, this.#setup, large!, seconds)
+    if (share === 1 || trials <= this.#branches.length || first.problem !== undefined) return
+    const changes = branch.family.shorter?.(first.candidate, share)
+    if (!changes || Object.keys(changes).some((name) => fixed[first.id]?.[name] !== undefined)) return
+    first.problem = unaffordable
+    // The changes may be outside the space of the family, so TPE sees the original candidate.
+    const state = { candidate: first.candidate, wanted: folds.length, shortens: first }
+    this.#unchecked = Object.assign(this.#add(branch, { ...first.candidate, ...changes }, 'default'), state)
+    branch.entries[0] = this.#unchecked
+  }
+
+  /** Large steps can diverge, such as for rare classes. So the first model returns unless its shorter version is competitive. */
+  #checkShorter(): void {
+    const shorter = this.#unchecked
+    if (!shorter) return
+    const first = shorter.shortens!
+    const compared = [this.#entries[0], first, shorter]
+    if (shorter.problem === undefined && !compared.every(({ results }) => results[0])) return
+    this.#unchecked = undefined
+    if (shorter.problem === undefined) {
+      const [baseline, full, short] = compared.map((entry) => this.#scores.judge(entry, 1).loss)
+      if (short <= full + competitiveGap * Math.abs(baseline - full)) return
+    }
+    shorter.problem = unaffordable
+    if (first.problem === unaffordable) delete first.problem
+    this.#branchOf(first.id)!.entries[0] = first
   }
 
   /** The time until the search must end, so that the best models of the best families can still be fitted within the limit. */

@@ -103,6 +103,8 @@ const broadTimeoutMs = 600_000
 /** The memory for prepared folds: a fraction of the memory for all workers, and a maximum for each. */
 const cache = { share: 1 / 8, bytes: 2 ** 29 } as const
 const fewestRows = 10
+/** Each fit on MPI starts its own processes. */
+const mpiStartSeconds = 1.5
 
 /** The decisions before a search. They depend on the machine, so a resumed search gets those of its first part. */
 export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive' | 'large'> {
@@ -144,7 +146,11 @@ export function planSearch(
   if (!isLarge) return plan
   const workers = workersOfRows(parts.train)
   const refitWorkers = workers?.isLocal === false ? workers.count : request.workers
-  return { ...plan, large: { spentSeconds: clock.seconds, refitRows, refitWorkers, scoredRows: (parts.test ?? parts.train).rows } }
+  const startSeconds = usesMpi(options.fabric) ? mpiStartSeconds : 0
+  return {
+    ...plan,
+    large: { spentSeconds: clock.seconds, startSeconds, refitRows, refitWorkers, scoredRows: (parts.test ?? parts.train).rows },
+  }
 }
 
 const refitRowsOf = ({ train, all }: HeldOut): number[] => (train === all ? [all.rows] : [train.rows, all.rows])

@@ -17,6 +17,8 @@ export interface Chosen {
   readonly temperature: number
   /** For a large table: the expected time of the final fits and the scores. */
   readonly seconds?: number
+  /** For a large table: the id of a member that has fewer iterations than its default, because of the time limit. */
+  readonly shortened?: string | undefined
 }
 
 /** The result of a search. */
@@ -77,7 +79,8 @@ export function outcomeOf(
   const listed = members
     .toSorted((a, b) => b.cost - a.cost)
     .map(({ entry: { id, model, input }, weight, temperature }) => ({ id, model, input, weight, temperature }))
-  const expected = setup.large && { seconds: members.reduce((sum, { cost }) => sum + cost, 0) }
+  const shortened = members.find(({ entry }) => entry.shortens)?.entry.id
+  const expected = setup.large && { seconds: members.reduce((sum, { cost }) => sum + cost, 0), shortened }
   if (!isEnsemble) return { leaderboard: rows, chosen: { ...expected, members: listed, temperature: 1 } }
   const { values, temperature } = averageOf(members, scores, setup)
   const total = (key: 'fitSeconds' | 'predictSeconds'): number => rows.reduce((sum, row) => sum + (row.weight ? row[key] : 0), 0)

@@ -71,6 +71,8 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
   const limit = 60 * (limitsOf(how).minutes ?? Number.POSITIVE_INFINITY)
   const isInTime = keepsLimit(limit, clock.seconds, chosen.seconds ?? 0)
   if (plan.large && !isInTime) listener.onNote(overrunText(plan.large, limit, clock.seconds, chosen.seconds ?? 0))
+  if (chosen.shortened !== undefined)
+    listener.onNote(`minutes: ${chosen.shortened} uses fewer and larger steps to save time (raise --minutes for a full search)`)
   clock.enter('train')
   await listener.onStage?.({ name: 'fit', rows: parts.train.rows })
   const choice = { ...found, plan, embedded }
