@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
-import { autofit, crossValidate, data, Pipeline, Ridge, readRun } from '../../dist/index.js'
+import { autofit, crossValidate, data, GaussianNB, Pipeline, Ridge, readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { workingFolder } from '../working-folder.ts'
 
@@ -94,6 +94,8 @@ it('gives the same scores in the library, also for a class that the workers lack
     const found: unknown[] = [(await autofit(table, { estimator: 'ridge', workers: 2, refit: false })).testScores]
     for (const last of [new Ridge(), new Shifted()])
       found.push((await crossValidate(new Pipeline(['auto', last]), table, { cv: 2, scoring })).testScores)
+    const classes = await data.readFile(file, { target: 'kind', ignore: ['age', 'flag'], workers: 2 })
+    found.push((await crossValidate(new GaussianNB(), classes, { cv: 3, scoring: ['accuracy', 'balancedAccuracy'] })).testScores)
     return rounded(found)
   }
   const inMemory = await scores()

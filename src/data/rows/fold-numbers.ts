@@ -19,9 +19,8 @@ export function stratifiedFolds(byClass: readonly (readonly number[])[], count: 
   // The rows are counted class by class in round-robin order, so that the folds also have equal sizes.
   let dealt = 0
   for (const [label, own] of byClass.entries()) {
-    const sizes = Array<number>(count).fill(0)
-    for (const _ of own) sizes[dealt++ % count]++
-    fill(folds, inOrder(Int32Array.from(own), label), sizes)
+    fill(folds, inOrder(Int32Array.from(own), label), evenSizes(own.length, count, dealt))
+    dealt += own.length
   }
   return folds
 }
@@ -56,9 +55,9 @@ function fill(folds: Int32Array, order: Int32Array, sizes: readonly number[]): v
   for (const [fold, size] of sizes.entries()) for (const end = at + size; at < end; at++) folds[order[at]] = fold
 }
 
-/** Splits `whole` into `parts` nearly equal integers. The first ones get the remainder. */
-const evenSizes = (whole: number, parts: number): number[] =>
-  Array.from({ length: parts }, (_, part) => Math.floor(whole / parts) + (part < whole % parts ? 1 : 0))
+/** Splits `whole` into `parts` nearly equal integers. The remainder is dealt in round-robin order, after `dealt` earlier turns. */
+export const evenSizes = (whole: number, parts: number, dealt = 0): number[] =>
+  Array.from({ length: parts }, (_, part) => Math.floor(whole / parts) + ((part + parts - (dealt % parts)) % parts < whole % parts ? 1 : 0))
 
 /** Groups the row numbers by their label, in order of first appearance. */
 export function rowsBy<Label>(labels: ArrayLike<Label>): Map<Label, number[]> {

@@ -12,6 +12,14 @@ export type RowFilter =
   | { readonly kind: 'labelled' }
   | { readonly kind: 'groups'; readonly groups: Float64Array }
   | DrawnRows
+  | ClassRanges
+
+/** Selects the rows of each class within a range of row numbers. The lists have the index `label`. */
+interface ClassRanges {
+  readonly kind: 'ranges'
+  readonly starts: readonly number[]
+  readonly ends: readonly number[]
+}
 
 /** Selects the rows of each class up to its last one, in the order of their random keys. The arrays have the index `label + 1`. */
 export interface DrawnRows {
@@ -41,6 +49,7 @@ export function passingRows(filter: RowFilter, by: Tensor | undefined, range: Ro
   for (const some of cutRange(range, testedRows)) {
     const [into, labels] = [bits.subarray((some.start - range.start) / 32), labelsIn(by, some)]
     if (filter.kind === 'drawn') markDrawn(filter, labels, some.start, into)
+    else if (filter.kind === 'ranges') markRanges(filter, labels, some.start, into)
     else markOthers(filter, labels, some.start, into)
   }
   return new RowSet(bits)
@@ -56,7 +65,17 @@ function markDrawn({ seed, lastKeys, lastRows }: DrawnRows, labels: ArrayLike<nu
   }
 }
 
-function markOthers(filter: Exclude<RowFilter, DrawnRows>, labels: ArrayLike<number>, first: number, bits: Uint32Array): void {
+function markRanges({ starts, ends }: ClassRanges, labels: ArrayLike<number>, first: number, bits: Uint32Array): void {
+  for (let at = 0; at < labels.length; at++)
+    if (first + at >= starts[labels[at]] && first + at < ends[labels[at]]) bits[at >> 5] |= 1 << (at & 31)
+}
+
+function markOthers(
+  filter: Exclude<RowFilter, DrawnRows | ClassRanges>,
+  labels: ArrayLike<number>,
+  first: number,
+  bits: Uint32Array,
+): void {
   const groups = filter.kind === 'groups' ? setOf(filter.groups) : undefined
   for (let at = 0; at < labels.length; at++) {
     const passes = filter.kind === 'from' ? first + at >= filter.row : groups ? groups.has(labels[at]) : labels[at] >= 0

@@ -1,7 +1,10 @@
 import { type Kind, kinds, requireKind } from '../../base/option-checks.ts'
 import { warn, warningScope } from '../../base/warn.ts'
 import { requireWeights } from '../partial-fit.ts'
-import { unseenClasses } from './fold-classes.ts'
+import { upTo } from '../../base/up-to.ts'
+import { classCounts } from '../../data/rows/class-counts.ts'
+import { classesIn, unseenClasses, unseenInViews } from './fold-classes.ts'
+import { type FoldView, foldViews } from './fold-views.ts'
 import { checkGroups, splitLike, splittersIn } from './groups.ts'
 import { countRows } from './rows.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
@@ -64,7 +67,8 @@ export async function crossValidate(model: AnyModel, x: RawRows, second?: Target
   const { cv, scoring, returnTrainScore = false, onFold, ...how } = given
   using _passes = shareOutPasses(x, how)
   const scorers = scorersOf(model, scoring)
-  const folds = foldsOf('crossValidate', { model, x, y, scorers, how }, cv)
+  const request = { model, x, y, scorers, how }
+  const folds = viewsOf('crossValidate', request, cv) ?? foldsOf('crossValidate', request, cv)
   const scores = await scoreFolds({ model, x: splitLike(x, cv, how.groups), y, folds, scorers, returnTrainScore, how, onFold })
   const columns = (of: (score: FoldScore) => Readonly<Record<string, number>>): Record<string, Float64Array> =>
     Object.fromEntries([...scorers.keys()].map((name) => [name, Float64Array.from(scores, (score) => of(score)[name])]))
@@ -99,28 +103,40 @@ export const cvKind: Kind = {
 export const hasWeight = ([, test]: Fold, weights: ArrayLike<number> | undefined): boolean =>
   !weights || test.some((row) => weights[row] > 0)
 
-/**
- * Splits the rows into folds, and warns if their scores will mislead. If `cv` is a number and the model is a classifier, the folds are
- * stratified.
- */
-export function foldsOf(
-  who: string,
-  { model, x, y, scorers, how }: Pick<FoldRun, 'model' | 'x' | 'y' | 'scorers' | 'how'>,
-  cv: CrossValidateOptions['cv'] = 5,
-): readonly Fold[] {
+type FoldRequest = Pick<FoldRun, 'model' | 'x' | 'y' | 'scorers' | 'how'>
+
+/** If `cv` is a number and the model is a classifier, the folds are stratified. */
+function splitterOf(who: string, isClassifier: boolean, cv: CrossValidateOptions['cv'] = 5): FoldMaker {
+  requireKind(who, 'cv', cvKind, cv)
+  return typeof cv === 'number' ? new (isClassifier ? StratifiedKFold : KFold)({ nSplits: cv }) : cv
+}
+
+/** {@link foldsOf} for a large table. Undefined if the folds need row numbers, such as to select from the lists of the caller. */
+function viewsOf(who: string, { model, x, y, scorers, how }: FoldRequest, cv: CrossValidateOptions['cv']): readonly FoldView[] | undefined {
+  const isClassifier = 'classes_' in lastStep(model)
+  if (y || how.sampleWeight || how.groups || !isDataset(x) || (isClassifier && !x.classes)) return undefined
+  const views = foldViews(x, splitterOf(who, isClassifier, cv))
+  if (!views || !isClassifier) return views
+  const unseen = unseenInViews(who, x, views)
+  if (unseen) warn(unseen.message)
+  warnOfFrequentPositive(scorers, () => new Map([...classCounts(x).sizes.entries()].filter(([, size]) => size > 0)), x.classes)
+  return views
+}
+
+/** Splits the rows into folds, and warns if their scores will mislead. */
+export function foldsOf(who: string, { model, x, y, scorers, how }: FoldRequest, cv: CrossValidateOptions['cv']): readonly Fold[] {
   const { groups, sampleWeight: weights } = how
   const rows = countRows(x)
   const isClassifier = 'classes_' in lastStep(model)
   if (isClassifier && y === undefined && !(isDataset(x) && x.classes))
     throw new ConfigError(`${who}: the rows have no classes — expected classes as y, one per row`)
   if (y) requireLength(who, y, rows)
-  requireKind(who, 'cv', cvKind, cv)
+  const splitter = splitterOf(who, isClassifier, cv)
   if (weights) {
     requireWeights(who, weights, rows)
     warnOfUnweighted(scorers)
   }
-  const Splitter = isClassifier ? StratifiedKFold : KFold
-  const folds = (typeof cv === 'number' ? new Splitter({ nSplits: cv }) : cv).split(x, y, groups)
+  const folds = splitter.split(x, y, groups)
   checkGroups(who, groups, rows, [{ owner: who, cv }, ...splittersIn(model)])
   if (!folds.every((fold) => hasWeight(fold, weights)))
     warn(`${who}: sampleWeight is 0 for all test rows of a fold, so that fold has no score (remove these rows, or shuffle the folds)`)
@@ -129,7 +145,8 @@ export function foldsOf(
     const classes = y ? { labels: y, weights } : { labels: withTargetInMemory(data).target!.values, names: data.classes, weights }
     const unseen = unseenClasses(who, classes, folds)
     if (unseen) warn(unseen.message)
-    warnOfFrequentPositive(scorers, classes)
+    const { labels, names } = classes
+    warnOfFrequentPositive(scorers, () => classesIn({ labels }, upTo(labels.length)), names)
   }
   return folds
 }

@@ -3,6 +3,7 @@ import { withShare, workersForFits } from '../at-most-workers.ts'
 import type { Target } from '../matrix.ts'
 import type { RawRows } from '../pipeline.ts'
 import type { Fold } from './folds.ts'
+import type { FoldView } from './fold-views.ts'
 import { inLanes } from './in-lanes.ts'
 import { pick, pickRows } from './rows.ts'
 import type { AnyModel, Scorer } from './scoring.ts'
@@ -28,7 +29,7 @@ export interface FoldRun {
   readonly model: AnyModel
   readonly x: RawRows
   readonly y: Target | undefined
-  readonly folds: readonly Fold[]
+  readonly folds: readonly (Fold | FoldView)[]
   readonly scorers: ReadonlyMap<string, Scorer>
   readonly returnTrainScore: boolean
   /** Options for every fit. `workers` is the total for all fits. */
@@ -44,7 +45,7 @@ export interface FoldRun {
  */
 export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[]> {
   const { fabric = 'threads', signal, ...others } = how
-  const workers = workersForFits(how, folds.length, folds[0][0].length)
+  const workers = workersForFits(how, folds.length, 'train' in folds[0] ? folds[0].train.rows : folds[0][0].length)
   const atOnce = fabric === 'threads' ? Math.min(workers, folds.length) : 1
   const each = withShare(Math.floor(workers / atOnce), { ...others, fabric })
   const scores: FoldScore[] = []
@@ -58,14 +59,13 @@ export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Pr
 
 async function scoreFold(
   { model, x, y, scorers, returnTrainScore }: Omit<FoldRun, 'folds' | 'how' | 'onFold'>,
-  rows: Fold,
+  rows: Fold | FoldView,
   how: GroupedFitOptions,
 ): Promise<Omit<FoldScore, 'model' | 'fold'>> {
-  const [train, test] = rows.map((numbers) => ({
-    x: pickRows(x, numbers),
-    y: y && pick(y, numbers),
-    how: optionsForRows(model, how, numbers),
-  }))
+  const [train, test] =
+    'train' in rows
+      ? [rows.train, rows.test].map((view) => ({ x: view, y: undefined, how: optionsForRows(model, how) }))
+      : rows.map((numbers) => ({ x: pickRows(x, numbers), y: y && pick(y, numbers), how: optionsForRows(model, how, numbers) }))
   const started = performance.now()
   const estimator = model.clone() as AnyModel
   await estimator.fit(train.x as never, train.y, train.how)

@@ -1,9 +1,8 @@
 import { formatShare } from '../../base/text/format.ts'
-import { upTo } from '../../base/up-to.ts'
+import { sumOf } from '../../base/sums.ts'
 import { truthValues } from '../../data/metrics/labels.ts'
 import { positive } from '../../data/metrics/precision-recall.ts'
 import { warn } from '../../base/warn.ts'
-import { classesIn, type RowClasses } from './fold-classes.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { lastStep } from '../ensemble/members.ts'
@@ -170,15 +169,19 @@ export function warnOfUnweighted(chosen: ReadonlyMap<string, Scorer>): void {
 const frequentShare = 0.6
 
 /** Names the positive class in a warning if it is the frequent one, because a model that never finds the other class then scores well. */
-export function warnOfFrequentPositive(chosen: ReadonlyMap<string, Scorer>, { labels, names }: RowClasses): void {
+export function warnOfFrequentPositive(
+  chosen: ReadonlyMap<string, Scorer>,
+  countClasses: () => ReadonlyMap<metrics.Label, number>,
+  names?: readonly string[],
+): void {
   const metric = (['f1', 'precision', 'recall', 'averagePrecision'] as const).find((name) => chosen.get(name) === scorers[name])
   if (metric === undefined) return
-  const counts = classesIn({ labels }, upTo(labels.length))
+  const counts = countClasses()
   if (counts.size !== 2) return
   const values = [...counts.keys()].sort((a, b) => (a < b ? -1 : 1))
   const classes = values.map((value) => names?.[Number(value)] ?? value)
   const scored = positiveOf(classes)
-  const share = counts.get(values[classes.indexOf(scored)])! / labels.length
+  const share = counts.get(values[classes.indexOf(scored)])! / sumOf([...counts.values()])
   // With the classes 0 and 1, the caller has chosen the positive one.
   if (share <= frequentShare || String(classes[1]) === '1') return
   const fix = 'to score the other class, pass a function that calls the metric with posLabel'

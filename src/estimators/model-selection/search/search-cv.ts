@@ -23,7 +23,7 @@ import type { Evaluation } from '../../../systems/search/parts/search.ts'
 import { findSystem } from '../../../systems/index.ts'
 import { cvKind, foldsOf, hasWeight } from '../cross-validate.ts'
 import { type GroupedFitOptions, optionsForRows, splitLike } from '../groups.ts'
-import type { FoldMaker } from '../folds.ts'
+import type { Fold, FoldMaker } from '../folds.ts'
 import { type AnyModel, rankingOf, type Scorer, scorersOf, type Scoring } from '../scoring.ts'
 import { columnOf, type CvResults, cvResultsOf } from './cv-results.ts'
 import { searchHere } from './search-here.ts'
@@ -65,7 +65,8 @@ export interface SearchPlan extends Pick<Plan, 'systemOptions' | 'seed'> {
 }
 
 /** A search with checked options. It runs on workers if it can be written as data, and otherwise in this thread. */
-export interface SearchJob extends Labelled, Pick<FoldRun, 'y' | 'folds' | 'returnTrainScore'> {
+export interface SearchJob extends Labelled, Pick<FoldRun, 'y' | 'returnTrainScore'> {
+  readonly folds: readonly Fold[]
   readonly system: SearchSystem
   readonly systemOptions: Readonly<Record<string, unknown>>
   readonly model: AnyModel
