@@ -87,8 +87,9 @@ function boost({ workers = 2, growth = 24, shortQuality = 0.89, set = {} }) {
     const isLate = fitSeconds > (ended.trial.limitSeconds ?? 60)
     searcher.done(ended.trial, { scores: [], predictions, fitSeconds, scoreSeconds: 0, ...(isLate && { isLate }) })
   }
-  const { members, seconds, shortened } = searcher.outcome().chosen
-  return { trees: members[0].model.options?.['maxIter'], seconds: 4 + now + seconds!, isShortened: shortened === id }
+  const { chosen, tried } = searcher.outcome()
+  const { members, seconds, shortened } = chosen
+  return { trees: members[0].model.options?.['maxIter'], seconds: 4 + now + seconds!, isShortened: shortened === id, tried }
 }
 
 it.each([
@@ -97,8 +98,8 @@ it.each([
   [3, 60, 30],
 ])('keeps the limit with fewer trees on %i workers', (workers, growth, trees) => {
   const found = boost({ workers, growth })
-  expect(found).toMatchObject({ trees, isShortened: true })
-  expect(Math.abs(found.seconds - 60)).toBeLessThan(6)
+  expect(found).toMatchObject({ trees, isShortened: true, tried: 2 })
+  expect(found.seconds).toBeLessThan(60)
 })
 
 it.each([

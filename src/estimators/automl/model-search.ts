@@ -65,6 +65,8 @@ const suggestionStream = 7000
 const unaffordable = 'its final fits are too slow for the time limit'
 /** The last trials end a little late, so a model stays if its final fits exceed the limit by at most this fraction of it. */
 const grace = 0.05
+/** If even the first model was too slow, further trials rarely help. They leave this many times the forecast, in case it is too low. */
+const tightReserve = 1.75
 
 const isComplete = ({ score, problem }: Entry): boolean => score !== undefined && problem !== unaffordable
 
@@ -256,7 +258,7 @@ export class ModelSearch implements Searcher {
     const { seconds: limit = Number.POSITIVE_INFINITY, refitWorkers, large } = this.#setup
     const bests = byLoss(this.#branches.flatMap(({ entries }) => byLoss(entries.filter(isComplete)).slice(0, 1)))
     if (large) {
-      const [first = 0, ...others] = bests.slice(0, 4).map((entry) => finalSeconds(entry, large))
+      const [first = 0, ...others] = bests.slice(0, 4).map((entry) => (entry.shortens ? tightReserve : 1) * finalSeconds(entry, large))
       return secondsToSpend(large, limit, seconds) - Math.max(first, Math.min(first + sumOf(others), 0.3 * limit))
     }
     const costs = bests.slice(0, 4).map((entry) => refitSeconds(entry, this.#setup))
