@@ -1,5 +1,5 @@
 /** `predict` and `evaluate` on splits and workers must give the results of one pass over the file. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { parquetReadObjects } from 'hyparquet'
 import { parquetWriteFile } from 'hyparquet-writer'
@@ -71,6 +71,33 @@ it.each(['parts', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet'])('gives the same 
   expect(await results('--workers', '2')).toEqual(whole)
 })
 
+it.each(['csv', 'jsonl', 'parquet'])('copies the columns in the names of the folders of %s parts', slowExcept(2), async (format) => {
+  const table = `seed=1/${format}`
+  const files = ['year=2024/shop=007', 'year=2024/shop=12', 'year=2024/shop=__HIVE_DEFAULT_PARTITION__'].map((name) => {
+    const file = `${table}/${name}/rows.${format}`
+    cpSync(`rows.${format}`, file)
+    return file
+  })
+  async function kept(...args: string[]) {
+    await predict(...args, '-o', 'folders.parquet')
+    return (await recordsIn('folders.parquet')).filter(({ id }) => id === 'A7').map(({ seed, year, shop }) => ({ seed, year, shop }))
+  }
+  const shops = ['007', '12', null]
+  const expected = shops.map((shop) => ({ year: 2024n, shop }))
+  expect(await kept(table, '--keep-all')).toEqual(expected)
+  expect(await kept(...files, '--keep-all')).toEqual(shops.map((shop) => ({ shop })))
+  expect((await predict(table, '--keep', 'shop', '--keep', 'seed')).stdout).toMatch(/^007,1,/)
+  useSplits()
+  expect(await kept(`${table}/*/*/*.${format}`, '--keep-all', '--workers', '2')).toEqual(expected)
+})
+
+it('explains the usual mistakes with folders of parts', async () => {
+  expect((await predict('parts', '-o', 'parts/scored/')).stderr).toContain('would become rows of parts')
+  expect((await predict('parts', '-o', 'parts/_scored/')).exitCode).toBe(0)
+  expect((await predict('few.csv', '-o', 'parts/_scored')).stderr).toContain('write parts/_scored/')
+  expect((await tutti('evaluate', model, 'parts/0.csv', 'parts/2.csv')).stderr).toContain('quote a pattern')
+})
+
 it.each([0, 2000])('applies the decimal comma of record %i to the later splits', async (first) => {
   // Alone, 3,200 would be read as 3200.
   const xAt = (row: number): string => (row === first ? '2,5' : row < 4096 ? '7' : '3,200')
@@ -126,6 +153,7 @@ it.each([
     JSON.parse((await tutti('evaluate', ...args, '--json', '--out', 'report.html', ...flags)).stdout, rounded)
   const whole = await evaluate()
   expect(whole.importances).toHaveLength(2)
+  expect(readFileSync('report.html', 'utf8')).toContain('Time of each stage')
   useSplits()
   expect(await evaluate('--workers', '2')).toEqual(whole)
 })

@@ -31,6 +31,8 @@ const standardInput = 0
  */
 export function guardOutputFile(target: string, output: Output, files: CommandFiles): Disposable | undefined {
   const { command, inputs, replaceable, writesInPlace, runFolders } = files
+  if (command === 'predict' && isFolder(target) && !target.endsWith('/'))
+    throw new ConfigError(`out: cannot write ${target} — expected a file, got a folder (for a folder of parts, write ${target}/)`)
   requireWritable(target)
   if (runFolders.flatMap(filesOfRun).includes(resolve(target)))
     throw new ConfigError(`${command}: the run itself writes ${target} — expected another name for --output`)

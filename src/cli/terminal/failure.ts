@@ -76,7 +76,11 @@ const askHelp = new Set(['missingArgument', 'missingMandatoryOptionValue', 'unkn
 function commanderMessage(error: CommanderError): string {
   if (error.code === 'commander.help') return 'the command is missing or unknown (add --help to see the commands)'
   const isAsked = !error.message.includes('Did you mean') && askHelp.has(error.code.replace('commander.', ''))
-  const hint = isAsked ? ' (add --help to the command to see its options)' : ''
+  // The shell expands a pattern without quotes.
+  const quoting = /too many arguments for '(fit|run|compare|evaluate)'/.test(error.message)
+    ? "quote a pattern, as in 'parts/*.csv', or "
+    : ''
+  const hint = isAsked ? ` (${quoting}add --help to the command to see its options)` : ''
   return `${error.message}${hint}`
     .replace(/^error: /, '')
     .replace(/ argument '[^']*' is invalid\. (expected )/, ': $1')

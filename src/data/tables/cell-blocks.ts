@@ -4,7 +4,6 @@ import { currentParts } from '../files/part-files.ts'
 import type { CsvOptions } from '../readers/csv-options.ts'
 import { csvRecords, type RecordBlock, type RecordSource } from '../readers/csv-records.ts'
 import { recordsOf } from '../readers/json.ts'
-import { folderValues } from '../readers/folder-columns.ts'
 import { findReader } from '../readers/find-reader.ts'
 import { readFile } from '../readers/read-file.ts'
 import { emptyRowField, type SourceTypes } from '../readers/source-types.ts'
@@ -16,7 +15,8 @@ import { commonType, typeOfField, typeOfValue } from './cell-types.ts'
 import type { Column } from './columns.ts'
 import { isSeparatedText } from './is-separated-text.ts'
 import type { ReadContext } from '../read-context.ts'
-import { type Cells, sameCells } from './cells.ts'
+import { type Cells, renumber } from './cells.ts'
+import { withFolderCells } from './folder-cells.ts'
 import { filesOf, pieceOf } from '../readers/splits/file-split.ts'
 import { cachedByValue } from '../readers/cached-by-value.ts'
 
@@ -37,7 +37,7 @@ export interface CellBlock {
 export type CellOptions = CsvOptions & XlsxOptions & Pick<RecordSource, 'keepsEmpty'>
 
 export interface CellContext extends ReadContext {
-  /** Columns that Parquet and Arrow files may have only in the names of their folders. */
+  /** Columns that the files may have only in the names of their folders. */
   readonly folderKeys?: readonly string[] | undefined
   /** The only columns whose cells are needed (default: all). */
   readonly needed?: readonly string[] | undefined
@@ -59,44 +59,34 @@ function detecting<Cell>(
 
 /** @throws {ConfigError} if the file is not a table */
 export async function* cellBlocks(path: string, options: CellOptions, context: CellContext = {}): AsyncGenerator<CellBlock> {
-  const { folderKeys = [], needed, split } = context
-  if (await isSeparatedText(path, context)) return yield* textCells(path, options, { keepsEmpty: options.keepsEmpty ?? true }, context)
-  const { id } = await findReader(path, context)
-  const typed = () => import('./typed-cells.ts')
-  for (const file of filesOf(split) ?? (await currentParts(path)) ?? [path]) {
-    if (id === 'csv' || id === 'tsv') yield* textCells(file, options, {})
-    else if (id === 'xlsx') yield* sheetCells(file, options)
-    else if (id === 'json') yield* jsonCells(file, context)
-    else if (id === 'parquet') yield* withFolderCells((await typed()).parquetCells(file, needed, pieceOf(split)), file, folderKeys)
-    else if (id === 'arrow') yield* withFolderCells((await typed()).arrowCells(file), file, folderKeys)
-    else yield* arrayCells(file, id)
+  const { folderKeys = [], split } = context
+  if (await isSeparatedText(path, context)) {
+    for await (const block of textCells(path, options, { keepsEmpty: options.keepsEmpty ?? true }, context))
+      yield withFolderCells(block, block.file, folderKeys)
+    return
   }
+  const { id } = await findReader(path, context)
+  for (const file of filesOf(split) ?? (await currentParts(path)) ?? [path])
+    for await (const block of fileCells(file, id, options, context)) yield withFolderCells(block, file, folderKeys)
 }
 
-async function* withFolderCells(blocks: AsyncIterable<CellBlock>, file: string, keys: readonly string[]): AsyncGenerator<CellBlock> {
-  for await (const { names, rows, cellsAt, typeAt } of blocks) {
-    const added = [...folderValues(file)].filter(([key]) => keys.includes(key) && !names.includes(key))
-    yield {
-      names: [...names, ...added.map(([key]) => key)],
-      rows,
-      cellsAt: (at) => (at < names.length ? cellsAt(at) : sameCells(added[at - names.length][1], rows)),
-      typeAt: (at) => (at < names.length ? typeAt(at) : { type: 'text' }),
-    }
-  }
+async function* fileCells(file: string, format: string, options: CellOptions, context: CellContext): AsyncGenerator<CellBlock> {
+  const typed = () => import('./typed-cells.ts')
+  if (format === 'csv' || format === 'tsv') yield* textCells(file, options, {})
+  else if (format === 'xlsx') yield* sheetCells(file, options)
+  else if (format === 'json') yield* jsonCells(file, context)
+  else if (format === 'parquet') yield* (await typed()).parquetCells(file, context.needed, pieceOf(context.split))
+  else if (format === 'arrow') yield* (await typed()).arrowCells(file)
+  else yield* arrayCells(file, format)
 }
 
 /** One column that the parser has read as text. @param textOf - Decodes the number of a text */
 export function fieldCells({ layout, parser, first, end, at }: RecordBlock, place: number, textOf: (number: number) => string) {
   const { words } = parser.block
-  const values: string[] = []
+  const { width } = layout
   const codes = new Int32Array(end - first)
-  const known = new Map<number, number>()
-  for (let row = 0; row < codes.length; row++) {
-    const number = words[2 * (at + row * layout.width + place)]
-    codes[row] = known.get(number) ?? values.length
-    if (codes[row] === values.length) known.set(number, values.push(textOf(number)) - 1)
-  }
-  return { values, codes }
+  for (let row = 0; row < codes.length; row++) codes[row] = words[2 * (at + row * width + place)]
+  return { values: renumber(codes).map(textOf), codes }
 }
 
 async function* textCells(
@@ -104,7 +94,7 @@ async function* textCells(
   options: CsvOptions,
   source: RecordSource,
   context: ReadContext = {},
-): AsyncGenerator<Required<CellBlock>> {
+): AsyncGenerator<Required<CellBlock> & { readonly file: string }> {
   const all: SelectingOptions = { ...options, target: 'none', select: (width) => [...Array(width).keys()] }
   for await (const block of csvRecords(path, all, context, { ...source, forgetsTexts: true })) {
     const { layout, columns, parser, texts, first, end } = block
@@ -116,6 +106,7 @@ async function* textCells(
       }),
     )
     yield {
+      file: block.path,
       names: columns.roles.map((_, place) => columns.names?.[place] ?? `column${place}`),
       rows: end - first,
       lines: () => Array.from({ length: end - first }, (_, row) => parser.records[2 * (first + row) + 1]),

@@ -28,7 +28,25 @@ export function mapCells<From, To>({ values, codes }: Cells<From>, convert: (val
 export function sliceCells<Value>({ values, codes }: Cells<Value>, start: number, end: number): Cells<Value> {
   if (!codes) return { values: (values as Value[]).slice(start, end) }
   const some = { values, codes: codes.slice(start, end) }
-  return values.length <= end - start ? some : { values: listOfCells([some]) }
+  return values.length <= end - start ? some : { values: renumber(some.codes).map((code) => values[code]), codes: some.codes }
+}
+
+/** For each old code, its new one plus 1. It is all zeros between the calls of `renumber`, and several times as fast as a `Map`. */
+let newCodes = new Int32Array(0)
+
+/** Numbers codes from 0 in the order of their first rows, in place. @returns the old code of each new one */
+export function renumber(codes: Int32Array): number[] {
+  let largest = 0
+  for (let row = 0; row < codes.length; row++) largest = Math.max(largest, codes[row])
+  if (largest >= newCodes.length) newCodes = new Int32Array(2 * largest + 1)
+  const old: number[] = []
+  for (let row = 0; row < codes.length; row++) {
+    const code = codes[row]
+    newCodes[code] ||= old.push(code)
+    codes[row] = newCodes[code] - 1
+  }
+  for (const code of old) newCodes[code] = 0
+  return old
 }
 
 /** The cell of each row of consecutive blocks. */
@@ -60,8 +78,10 @@ export function distinctCells(blocks: readonly Cells[], most: number): { values:
     return values.push(value) - 1
   }
   let next = 0
-  for (const { values: own, codes: places } of blocks) {
-    const found = new Array<number | undefined>(places ? own.length : 0)
+  let found: (number | undefined)[] = []
+  for (const [at, { values: own, codes: places }] of blocks.entries()) {
+    // The slices of one block share their values.
+    if (own !== blocks[at - 1]?.values) found = new Array(places ? own.length : 0)
     if (places) for (let row = 0; row < places.length; row++) codes[next++] = found[places[row]] ??= codeOf(own[places[row]])
     else for (let row = 0; row < own.length; row++) codes[next++] = codeOf(own[row])
     if (values.length > most) return undefined

@@ -1,14 +1,25 @@
 /** Reads the cells of Parquet and Arrow files, with all digits of their integers, decimals and timestamps. */
 import { type DataType, Type } from '@uwdata/flechette'
-import { parquetMetadataAsync, parquetRead, parquetSchema, type SchemaElement, type SchemaTree } from 'hyparquet'
+import {
+  type AsyncBuffer,
+  type ColumnMetaData,
+  parquetMetadataAsync,
+  parquetRead,
+  parquetSchema,
+  type SchemaElement,
+  type SchemaTree,
+} from 'hyparquet'
+import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
 import { daysIn, textOfDays, type TimeUnit } from '../dates/day-count.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
 import { dayUnit, valueType } from '../readers/arrow-columns.ts'
 import { openArrow } from '../readers/arrow.ts'
-import { checkedPages } from '../readers/parquet-pages.ts'
+import { checkedPages, startOf } from '../readers/parquet-pages.ts'
 import { durationsIn, integerOfBytes, ParquetTable, timeUnit } from '../readers/parquet-table.ts'
 import { unreadable } from '../readers/parquet.ts'
 import type { CellBlock } from './cell-blocks.ts'
+import { codedChunk } from './coded-chunk.ts'
+import type { RowRange } from '../rows/row-numbers.ts'
 import type { Column } from './columns.ts'
 import { type Cells, mapCells } from './cells.ts'
 import { timestampText } from './timestamp-text.ts'
@@ -20,16 +31,17 @@ type Decoded = Omit<Column, 'name'> & { readonly convert?: (value: never) => unk
 
 const blockRows = 2 ** 18
 
-function blockOf(names: readonly string[], columns: readonly Decoded[], rows: number, valuesAt: (at: number) => unknown[]): CellBlock {
+function blockOf(names: readonly string[], columns: readonly Decoded[], rows: number, storedAt: (at: number) => Cells): CellBlock {
   function cellsAt(at: number): Cells {
     const { convert } = columns[at]
-    const cells = { values: valuesAt(at) }
+    const cells = storedAt(at)
     return convert ? mapCells(cells, (value) => (value === null || value === undefined ? null : convert(value as never))) : cells
   }
   return { names, rows, cellsAt, typeAt: (at) => ({ type: columns[at].type, schema: columns[at].schema }) }
 }
 
 const parsers = {
+  ...DEFAULT_PARSERS,
   timestampFromMilliseconds: (count: bigint) => timestampText(count, 3),
   timestampFromMicroseconds: (count: bigint) => timestampText(count, 6),
   timestampFromNanoseconds: (count: bigint) => timestampText(count, 9),
@@ -85,16 +97,18 @@ export async function* parquetCells(path: string, needed?: readonly string[], pi
     const [schema, durations] = [parquetSchema(metadata), await durationsIn(metadata)]
     const names = schema.children.map(({ element }) => element.name)
     const columns = schema.children.map((tree) => parquetColumn(tree, timeUnit(tree.element) ?? durations.get(tree.element.name)))
-    yield blockOf(names, columns, 0, () => [])
+    yield blockOf(names, columns, 0, () => ({ values: [] }))
     const range = piece ? (await ParquetTable.open(file)).rowsOf(piece) : { start: 0, end: Number.POSITIVE_INFINITY }
-    const reading = { metadata, parsers, utf8: false, columns: names.filter((name) => needed?.includes(name) !== false) }
+    const wanted = names.filter((name) => needed?.includes(name) !== false)
     let first = 0
     for (const group of metadata.row_groups) {
       const chunks = group.columns.map(({ meta_data: chunk }) => chunk!)
       const own = { start: Math.max(first, range.start), end: Math.min(first + Number(group.num_rows), range.end) }
       for (const { start, end } of cutRange(own, blockRows)) {
+        const coded = await codedColumns(file, chunks, schema, wanted, { start: start - first, end: end - first })
+        const reading = { metadata, parsers, utf8: false, columns: wanted.filter((name) => !coded.has(name)) }
         const values = await decodedColumns({ ...checkedPages(file, chunks, schema), ...reading }, start, end)
-        yield blockOf(names, columns, end - start, (at) => values.get(names[at])!)
+        yield blockOf(names, columns, end - start, (at) => coded.get(names[at]) ?? { values: values.get(names[at])! })
       }
       first += Number(group.num_rows)
     }
@@ -103,6 +117,30 @@ export async function* parquetCells(path: string, needed?: readonly string[], pi
   } finally {
     await file.close()
   }
+}
+
+/** Decodes those of the wanted columns that have a dictionary and are not nested. @param range - Rows of the row group */
+async function codedColumns(
+  file: AsyncBuffer,
+  chunks: readonly ColumnMetaData[],
+  schema: SchemaTree,
+  wanted: readonly string[],
+  range: RowRange,
+): Promise<Map<string, Cells>> {
+  const { file: checked, compressors } = checkedPages(file, chunks, schema)
+  const coded = new Map<string, Cells>()
+  const byName = new Map(chunks.map((chunk) => [chunk.path_in_schema[0], chunk]))
+  async function decode(tree: SchemaTree): Promise<void> {
+    const { element, children, path } = tree
+    const chunk = byName.get(element.name)
+    if (children.length > 0 || element.repetition_type === 'REPEATED' || !chunk?.encodings.some((name) => name.endsWith('_DICTIONARY')))
+      return
+    const bytes = await checked.slice(startOf(chunk), startOf(chunk) + Number(chunk.total_compressed_size))
+    const decoder = { ...chunk, element, pathInSchema: path, schemaPath: [schema, tree], parsers, compressors, utf8: false }
+    coded.set(element.name, codedChunk(bytes, decoder, range))
+  }
+  await Promise.all(schema.children.filter(({ element }) => wanted.includes(element.name)).map(decode))
+  return coded
 }
 
 async function decodedColumns(options: Parameters<typeof parquetRead>[0], start: number, end: number): Promise<Map<string, unknown[]>> {
@@ -137,6 +175,6 @@ export async function* arrowCells(path: string): AsyncGenerator<CellBlock> {
   const columns = table.children.map(({ type }) => arrowColumn(valueType(type)))
   for (const { start, end } of cutRange({ start: 0, end: rows }, blockRows)) {
     const valuesAt = (at: number): unknown[] => Array.from({ length: end - start }, (_, row) => table.children[at].at(start + row))
-    yield blockOf(table.names as string[], columns, end - start, valuesAt)
+    yield blockOf(table.names as string[], columns, end - start, (at) => ({ values: valuesAt(at) }))
   }
 }

@@ -5,6 +5,7 @@ import { replaceFile } from '../../../base/files/replace-file.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
 import { type Findings, findingsPage, type Frame } from '../../../estimators/trust/report/findings.ts'
+import { withTimes } from '../../../estimators/trust/report/times.ts'
 import type { Output } from '../../terminal/output.ts'
 import { scoreSection, siteScoreText, verdictText } from '../fit/fit-report.ts'
 import { stagesText, type StageTime } from '../../../base/stage-clock.ts'
@@ -17,7 +18,8 @@ export function reportEvaluation(
   output: Output,
 ): void {
   const { scores, sample, ...others } = findings
-  replaceFile(report, new TextEncoder().encode(findingsPage(findings, { ...frame, command: 'evaluate' })))
+  const page = findingsPage(findings, { ...frame, command: 'evaluate' })
+  replaceFile(report, new TextEncoder().encode(more.stages ? withTimes(page, more.stages) : page))
   const { text, facts } = scoreSection(scores, output.json, sample?.weights !== undefined && !sample.areCounts)
   const time = more.stages ? `time      ${stagesText(more.stages)}\n` : ''
   output.result({ ...more, task: scores.task, rows: scores.rows, ...facts, ...others, report }, () =>

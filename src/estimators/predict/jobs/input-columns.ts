@@ -2,6 +2,7 @@
 import { isTextFile } from '../../../data/files/text-file.ts'
 import { type CellBlock, cellBlocks } from '../../../data/tables/cell-blocks.ts'
 import { copiedCells, type CopiedTable, FoundColumns } from '../../../data/tables/copied-table.ts'
+import { folderKeysOf } from '../../../data/tables/folder-cells.ts'
 import { needsExactText } from '../column-needs.ts'
 import { type FileBlock, type FileReading, rowOptions } from '../file-reading.ts'
 import { planKept } from '../kept-columns.ts'
@@ -44,10 +45,13 @@ export async function withKeptTexts(job: RowJob, source: Bare, reading: Keeping)
 export async function withCopiedCells(job: RowJob, sources: readonly Bare[], reading: Keeping, isTyped: boolean): Promise<Source[]> {
   const { inputs } = job.opened.answerer
   const texts = inputs.kind === 'columns' ? inputs.like.columns.filter(needsExactText).map(({ name }) => name) : []
-  const cells = { options: rowOptions(reading), folderKeys: reading.keep }
+  const trained = inputs.kind === 'columns' ? inputs.like.columns.map(({ name }) => name) : []
+  const paths = sources.map(({ path }) => path)
+  const folderKeys = await folderKeysOf(paths, [...trained, ...(reading.keep ?? [])])
+  const cells = { options: rowOptions(reading), folderKeys }
   const how = { isTyped, texts, keep: reading.keepAll ? undefined : reading.keep }
   const read = (path: string, needed?: string[]) =>
-    inputs.kind === 'texts' ? cellsOfTexts(path, reading) : cellBlocks(path, cells.options, { folderKeys: reading.keep, needed })
+    inputs.kind === 'texts' ? cellsOfTexts(path, reading, folderKeys) : cellBlocks(path, cells.options, { folderKeys, needed })
   const found = new FoundColumns(how)
   for (const group of alikeSources(sources)) {
     const splits = group.flatMap((source) => source.splits ?? [])
@@ -66,10 +70,10 @@ async function* copied(table: CopiedTable, blocks: AsyncIterable<CellBlock>): As
 }
 
 /** A model of texts has its own rules for headers, and also reads plain lines. */
-async function* cellsOfTexts(path: string, given: Keeping): AsyncGenerator<CellBlock> {
+async function* cellsOfTexts(path: string, given: Keeping, folderKeys: readonly string[]): AsyncGenerator<CellBlock> {
   const reading = { ...given, trainedOn: undefined, blockRows: 4096, note: () => undefined }
   if (!isTextFile(path) || given.delimiter !== undefined)
-    return yield* cellBlocks(path, (await openTable(path, reading)).options, { folderKeys: given.keep })
+    return yield* cellBlocks(path, (await openTable(path, reading)).options, { folderKeys })
   for await (const { block } of textBlocks(path, reading, {}))
     yield { names: ['text'], rows: block.rows, cellsAt: () => ({ values: block.values }), typeAt: () => ({ type: 'text' }) }
 }

@@ -1,11 +1,12 @@
 /** Predicts the rows of files into a table, for `tutti predict` and `predictFile`. */
-import { basename } from 'node:path'
+import { basename, relative, sep } from 'node:path'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { isSameFile, requireLocalPath } from '../../../base/files/local-path.ts'
 import { refAt } from '../../../data/files/file-refs.ts'
-import { partFiles } from '../../../data/files/part-files.ts'
+import { isFolder, partFiles } from '../../../data/files/part-files.ts'
 import { remoteKind } from '../../../data/remote/remote-source.ts'
+import { folderKeysOf } from '../../../data/tables/folder-cells.ts'
 import { isOwnPart, PartFolder } from '../../../data/tables/part-folder.ts'
 import { type Noting, openTableFile, type TableFile } from '../../../data/tables/table-file.ts'
 import { isTyped } from '../../../data/tables/table-format.ts'
@@ -24,7 +25,7 @@ export interface Writing extends Keeping, AnswerShape {
 
 export type AnswerSink = TableFile | PartFolder
 
-/** Opens a file, or a folder of parts if the path ends with a slash. @throws {ConfigError} if new parts would replace an input */
+/** Opens a file, or a folder of parts if the path ends with a slash. @throws {ConfigError} if new parts would replace or join an input */
 export async function openSink(path: string, inputs: readonly string[], output: Noting, exact?: boolean): Promise<AnswerSink> {
   if (!path.endsWith('/')) return openTableFile(path, output, { exact })
   if (remoteKind(path) !== 's3') requireLocalPath('out', path)
@@ -34,7 +35,16 @@ export async function openSink(path: string, inputs: readonly string[], output: 
   }
   if (inputs.flatMap((input) => partFiles(input) ?? [input]).some((file) => isOwnPart(basename(file)) && isInside(file)))
     throw new ConfigError(`predict: the parts in ${path} are also an input — expected another folder for the output, got the same`)
+  const table = remoteKind(path) === 's3' ? undefined : inputs.find((input) => wouldJoin(path, input))
+  if (table !== undefined)
+    throw new ConfigError(`predict: the parts in ${path} would become rows of ${table} — expected a folder outside of that table`)
   return PartFolder.open(path, output, exact)
+}
+
+/** Readers include the subfolders of a table, unless their names start with a dot or an underscore. */
+function wouldJoin(folder: string, input: string): boolean {
+  const names = relative(input, folder).split(sep)
+  return isFolder(input) && names.every((name) => /^[^._]/.test(name)) && partFiles(input) !== undefined
 }
 
 /** Yields the predictions in order, encoded for `sink`, or else as plain rows. @throws {DataError} for a bad row, or if there is none */
@@ -42,7 +52,8 @@ export async function* encodedAnswers(job: RowJob, files: readonly string[], how
   const { answerer, kind, model } = job.opened
   const { input, keep, keepAll = false, top = 1, probabilityOf, keepsDigits, isShown } = how
   const hasTypes = sink !== undefined && isTyped(sink.form)
-  const copies = answerer.inputs.kind !== 'images' && (keepAll || (keep !== undefined && hasTypes))
+  const keepsFolders = keep !== undefined && (await folderKeysOf(files, keep)).some((key) => keep.includes(key))
+  const copies = answerer.inputs.kind !== 'images' && (keepAll || keepsFolders || (keep !== undefined && hasTypes))
   const outputs = kind === 'network' ? elementsPerSample(outputNamed(model.model.graph, 'output').shape) : 2 * top
   const bare = await openSources(files, job.opened, how, job.context, outputs)
   const sources: Source[] = copies ? await withCopiedCells(job, bare, how, hasTypes) : []
