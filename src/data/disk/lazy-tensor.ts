@@ -25,6 +25,8 @@ export interface LazyRows extends TensorType {
   readonly blockRows: number
   /** Whether the blocks are sparse (default: false). */
   readonly isSparse?: boolean
+  /** Whether the rows only stand for a table that is elsewhere (default: false). */
+  readonly isStandIn?: boolean | undefined
   /** How another process gets the same rows. Without a recipe, they are first written to a scratch file. */
   readonly recipe?: Recipe | undefined
   /** Copies a few dense rows without building their blocks. */

@@ -159,7 +159,7 @@ export abstract class Transformer {
       trainings,
     }
     const featuresAs = (isSparse: boolean): Dataset['features'] => {
-      const lazy = transformation.lazy(isSparse)
+      const lazy = { ...transformation.lazy(isSparse), isStandIn: raw.isStandIn }
       return lazyTensor({ ...lazy, recipe: recipe && { ...recipe, kind: 'prepared', dtype: lazy.dtype, shape: lazy.shape, isSparse } })
     }
     return featuresAs(ifLarge(rows) ? filledShare(featuresAs(true)) < this.sparseThreshold : transformation.isSparse(this.sparseThreshold))

@@ -4,7 +4,6 @@ import { present } from '../../base/present.ts'
 import { sumOf } from '../../base/sums.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import type { Taken } from '../../data/preprocessing/automatic.ts'
-import { withoutSplits } from '../../data/preprocessing/passes/unsplit.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { EstimatorDelegate } from '../../estimators/at-sites.ts'
 import type { Estimator, FitOptions } from '../../estimators/estimator.ts'
@@ -113,8 +112,7 @@ export class SiteTable implements EstimatorDelegate {
     )
     let rows = standIn(this.selection, this.dataset().rows, summary)
     const fitted = steps.map((step) => {
-      // Approvals and checkpoints depend on every digit of a step, so its arithmetic must stay the same.
-      const own = step.isFitted ? step : withoutSplits(true, () => step.clone().fit(rows))
+      const own = step.isFitted ? step : step.clone().fit(rows)
       rows = own.transform(rows)
       return own
     })

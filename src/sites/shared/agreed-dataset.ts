@@ -20,7 +20,10 @@ export function agreedDataset(
   const TargetArray = target?.classes ? Int32Array : Float32Array
   const parts = {
     name: table,
-    features: typeof features === 'function' ? lazyTensor(denseRows(ofFeatures, features)) : { ...ofFeatures, values: features },
+    features:
+      typeof features === 'function'
+        ? lazyTensor({ ...denseRows(ofFeatures, features), isStandIn: true })
+        : { ...ofFeatures, values: features },
     target:
       target &&
       (typeof targets === 'function'

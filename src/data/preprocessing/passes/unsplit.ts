@@ -17,5 +17,12 @@ export function withoutSplits<Result>(isOn: boolean, work: () => Result): Result
   }
 }
 
-/** The rows, if preprocessing learns from the summaries of their splits. */
-export const ifLarge = (rows: unknown): Dataset | undefined => (!isUnsplit && isDataset(rows) && lazyOf(rows.features) ? rows : undefined)
+/**
+ * The rows, if preprocessing learns from the summaries of their splits. The stand-in rows of sites have no splits, and approvals and
+ * checkpoints depend on every digit of their steps.
+ */
+export function ifLarge(rows: unknown): Dataset | undefined {
+  if (isUnsplit || !isDataset(rows)) return undefined
+  const lazy = lazyOf(rows.features)
+  return lazy && !lazy.isStandIn ? rows : undefined
+}
