@@ -52,6 +52,11 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
   protected readonly form = factors
   override readonly takes = 'codes'
 
+  /** Tells a reader not to drop the ids of a table. @internal */
+  get needsIds(): true {
+    return true
+  }
+
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const [features, targets] = [data.features.values, data.target!.values]
     const range = { start: 0, end: data.rows }

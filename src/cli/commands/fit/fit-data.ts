@@ -37,8 +37,10 @@ export async function loadForFit(
   const listed = await loadListed(from, settings, output, check)
   const unlabelled = classes.classes && takesUnlabelled(classes.classes.prototype as object) ? 'keep' : 'drop'
   const fixesColumns = Object.entries(options.set ?? {}).some(([name, value]) => columnOptions.test(name) && typeof value === 'object')
-  // A recommender learns from ids.
-  const usedColumns = id === 'als' ? undefined : [options.weight ?? [], options.embedColumns ?? []].flat()
+  const needsIds = Object.values(classes).some(({ prototype }: { prototype: object }) => 'needsIds' in prototype)
+  // Without `--embed-columns`, the texts themselves decide which columns are embedded.
+  const needsAllTexts = needsIds || (options.embed !== undefined && !options.embedColumns)
+  const usedColumns = needsAllTexts ? undefined : [options.weight ?? [], options.embedColumns ?? []].flat()
   // Without a target to predict, all columns are features unless `--target` is given.
   const data =
     listed ??
