@@ -15,9 +15,9 @@ export type FeatureDType = 'float32' | 'uint8' | 'float64' | 'int32'
 
 /**
  * The type that the user gave to a column, with the reader option of the same name. It overrides every guess. `autofit` adds `serial`, and
- * commands add `id` for ids whose texts they have not kept.
+ * commands add `id` for ids whose texts they have not kept, and `free text` for texts that stay with the workers.
  */
-export type DeclaredType = 'numeric' | 'categorical' | 'text' | 'serial' | 'id'
+export type DeclaredType = 'numeric' | 'categorical' | 'text' | 'serial' | 'id' | 'free text'
 
 /** The dtypes of targets. */
 export type TargetDType = 'int32' | 'float32' | 'float64'

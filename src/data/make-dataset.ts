@@ -2,6 +2,7 @@ import { present } from '../base/present.ts'
 import type { Dataset, DatasetParts } from './dataset.ts'
 import { hashDataset } from './hash.ts'
 import { foldRuleOf, setFoldRule } from './rows/fold-rule.ts'
+import { withListedTexts } from './splits/kept-texts.ts'
 
 /** Without `normalize`, a model gets the stored values unchanged. */
 type GivenParts = Omit<DatasetParts, 'normalize'> & { readonly normalize?: Dataset['normalize'] | undefined }
@@ -31,7 +32,7 @@ export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, 
   const own = { ...names, decimal, ignoresCase, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
   // The declared types do not apply to new columns.
   const declared = 'featureNames' in changes && 'features' in changes ? undefined : dataset.declared
-  const changed = makeDataset({ ...own, declared, ...changes }, knownHash)
+  const changed = makeDataset(withListedTexts({ ...own, declared, ...changes }), knownHash)
   return changed.rows === dataset.rows ? setFoldRule(changed, foldRuleOf(dataset)) : changed
 }
 

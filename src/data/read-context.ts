@@ -21,7 +21,7 @@ export interface ReadContext {
   readonly split?: OpenSplit
   /** Lets these workers read a large table. @internal */
   readonly tableWorkers?: TableWorkers
-  /** Lets those workers drop the texts of ids, except in the named columns. @internal */
+  /** Lets those workers drop the texts of ids and keep free texts, except in the named columns. @internal */
   readonly dropsIds?: { readonly except: readonly string[] } | undefined
 }
 

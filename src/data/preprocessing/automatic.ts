@@ -1,7 +1,7 @@
 /** Chooses the preprocessing of a table. docs/estimators/automatic.md lists what each kind of column becomes. */
 import { isDataset } from '../dataset.ts'
 import { datePairs, type DatePart, datePartOfAll } from '../dates/date-parts.ts'
-import { rowLength } from '../disk/lazy-tensor.ts'
+import { cutRange, rowLength } from '../disk/lazy-tensor.ts'
 import { codesPart } from './declared-codes.ts'
 import { type ColumnKind, columnKinds, presentIn } from './column-kinds.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
@@ -24,6 +24,7 @@ import { tellingIds } from './telling-ids.ts'
 import { termsIn } from './terms.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
+import { withTexts } from '../splits/kept-texts.ts'
 
 /**
  * The input that a model needs: `scaled` numbers with one-hot categories, `shares` (numbers from 0 to 1) with one-hot categories, or
@@ -128,6 +129,7 @@ function categorySteps(
   { isForTrees, isLean, isWide, numbers, target }: Encodings,
   sharers: number,
 ): ColumnSteps[] {
+  if (table.columns[at].declared === 'free text') return []
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
@@ -161,7 +163,11 @@ function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, targe
 /** The step that gives each word of free text a sparse column, unless the texts have no words. */
 function termSteps(table: Table, at: number, sharers: number): ColumnSteps[] {
   const options = { analyzer: 'multilingual', sublinearTf: true, maxFeatures: Math.ceil(mostSparse / sharers) } as const
-  const hasTerms = presentIn(table, at).some((code) => termsIn(table.columns[at].words![code], options).length > 0)
+  const present = presentIn(table, at)
+  const hasTerms = [...cutRange({ start: 0, end: present.length }, 256)].some(({ start, end }) => {
+    const { words, values } = withTexts({ ...table.columns[at], values: present.subarray(start, end) })
+    return values.some((code) => termsIn(words![code], options).length > 0)
+  })
   return hasTerms ? [[`terms ${at}`, new TfidfVectorizer(options), [at]]] : []
 }
 

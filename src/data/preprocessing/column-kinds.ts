@@ -81,6 +81,7 @@ function kindOfNumbers(table: Table, at: number): ColumnKind {
 
 function kindOfWords(table: Table, at: number): ColumnKind {
   const { name, declared, words = [] } = table.columns[at]
+  if (declared === 'free text') return 'text'
   if (declared === 'text' || declared === 'id') return declared
   if (words.length < fewRows) return 'category'
   const sample = sampleOf(table, at)

@@ -15,6 +15,7 @@ import { asDense, type RowBlock } from './row-block.ts'
 import type { LearnedRows, RowRule } from './row-rule.ts'
 import { isRowRule, type Part, requireNumbers, type Step } from './rule.ts'
 import { type ColumnInfo, type Table, tableOf } from './table.ts'
+import { keptTextsOf } from '../splits/kept-texts.ts'
 
 const mostUnusedWords = 10_000
 
@@ -42,7 +43,9 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
   const isDropped = ({ words }: ColumnInfo, at: number) => words && !others.has(at) && (texts.has(at) || words.length > mostUnusedWords)
   return table.columns.map((column, at) => {
     const { declared, ...plain } = column
-    if (declared === 'id') return { ...plain, words: [] }
+    if (keptTextsOf(column.words) && others.has(at))
+      throw new DataError(`data: column ${column.name} has free text — expected categories for this model (list it in --categorical)`)
+    if (declared === 'id' || (declared === 'free text' && !others.has(at))) return { ...plain, words: [] }
     return isDropped(column, at) ? { ...column, words: [] } : column
   })
 }

@@ -15,6 +15,7 @@ import { commonHashes, hashGrams, type Projection, renumber } from './strings/gr
 import { lowerStrings } from './strings/lower-strings.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
+import { sampledShare } from '../splits/kept-texts.ts'
 
 /** Options of {@link StringEncoder}. */
 export interface StringEncoderOptions extends CrossFitOptions {
@@ -45,7 +46,7 @@ const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
     if (nComponents !== 0 && (maxScores === 0 || !given.exists)) return withoutScores
     return crossFitter(given, options, {
       kind,
-      share: ({ words = [], rows }) => (words.length > mostTexts ? mostTexts / rows : 1),
+      share: ({ words = [], rows }) => sampledShare(words) ?? (words.length > mostTexts ? mostTexts / rows : 1),
       fit: (column, target) => fitColumn(column, target, options),
       unlabelled: nComponents === 0 ? undefined : withoutScores,
     })

@@ -6,6 +6,7 @@ import { lowerTerms } from './lower-terms.ts'
 import type { Rule } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import { learnVocabulary, termFinder, textsOf, type Vocabulary, type Weighting } from './terms.ts'
+import { withTexts } from '../splits/kept-texts.ts'
 
 /** The rule of a vectorizer, which gives each term of a text column its own column. @param fixed - Options that the user cannot set */
 export function termRule(kind: string, fixed: Weighting): Rule<Weighting, Vocabulary> {
@@ -27,7 +28,10 @@ export function termRule(kind: string, fixed: Weighting): Rule<Weighting, Vocabu
       return dense
     },
 
-    sparse: (column, fact, options) => weighTerms(textsOf(kind, column), column.values, fact, { ...options, ...fixed }),
+    sparse(given, fact, options) {
+      const column = withTexts(given)
+      return weighTerms(textsOf(kind, column), column.values, fact, { ...options, ...fixed })
+    },
 
     lower(x, step) {
       const { onnx, facts, options } = step

@@ -8,6 +8,7 @@ import { remembered } from './remembered.ts'
 import { englishStopWords } from './stop-words.ts'
 import type { Column } from './table.ts'
 import type { TfidfVectorizerOptions } from './tfidf-vectorizer.ts'
+import { sampledShare } from '../splits/kept-texts.ts'
 
 /** The options of a vectorizer, and whether it stores a weight for each term (default: false). */
 export type Weighting = TfidfVectorizerOptions & { readonly hasIdf?: boolean }
@@ -188,7 +189,9 @@ export function* learnVocabulary(who: string, column: LearnedColumn, options: We
     throw new ConfigError(faultText(`${who}: stopWords needs words`, "the analyzer 'word'", `'${options.analyzer}'`, 'leave out stopWords'))
   const ofTexts: TermsOfTexts = new Map()
   const { numbers, inTexts, inAll } = yield* countTerms(who, column, options, ofTexts)
-  const { rows } = column
+  const share = (column.isLarge && sampledShare(column.words)) || 1
+  // A random sample may have a few more rows than expected.
+  const rows = inTexts.reduce((most, count) => Math.max(most, count), Math.round(share * column.rows))
   const [least, most] = [minDf < 1 ? minDf * rows : minDf, maxDf <= 1 ? maxDf * rows : maxDf]
   const kept: string[] = []
   for (const [term, number] of numbers) if (inTexts[number] >= least && inTexts[number] <= most) kept.push(term)

@@ -56,7 +56,7 @@ export function tableDataset(found: TableFindings, rows: TableRows, assumed: rea
     categories: ifAny(facts.map(({ words }) => words ?? null)),
     dates: ifAny(facts.map(({ date }) => date ?? null)),
     amounts: ifAny(places.map((column) => amounts.has(column))),
-    declared: ifAny(places.map((column, at) => (facts[at].isDroppedId ? 'id' : (types.get(column) ?? null)))),
+    declared: ifAny(places.map((column, at) => facts[at].unique ?? types.get(column) ?? null)),
     missingTexts: markers.length > 0 ? [...new Set([...(options.missingValues ?? missingWords), ...markers])] : options.missingValues,
     decimal: point === ',' ? point : undefined,
     missingValues: missingCount > 0 ? missingCount : undefined,
@@ -97,7 +97,7 @@ function idNotes(found: TableFindings, { facts, features, valueAt }: TableRows, 
   const isWhole = found.options.missing !== 'drop' && found.unlabelledCount === 0
   const ids = found.features.filter(({ column, isClosed }, i) => {
     if (declared.has(column)) return false
-    if (facts[i].isDroppedId) return true
+    if (facts[i].unique) return facts[i].unique === 'id'
     // If every category comes from a row, their number shows whether the rows differ.
     if (facts[i].words && isWhole && !isClosed) return rows >= fewRows && facts[i].words.length === rows
     return isRowId({ ...facts[i], name: names?.[column] }, rows, (row) => valueAt(row, i))

@@ -35,8 +35,8 @@ export interface FeatureFacts {
   /** Number of leading rows that contain codes (default: all). */
   readonly codedRows?: number
   readonly words: readonly string[] | undefined
-  /** Whether the column has ids, and one word stands for all of them. */
-  readonly isDroppedId?: boolean
+  /** Set if `words` does not list the texts: one word stands for all ids, and workers keep free text. */
+  readonly unique?: 'id' | 'free text'
   readonly date: DateOrder | undefined
   readonly notes: readonly Assumption[]
 }

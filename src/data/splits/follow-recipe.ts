@@ -26,6 +26,7 @@ import { keptRows, piecesIn } from './kept-rows.ts'
 import type { KeptRecipe, KeptSplit, Part } from './kept-split.ts'
 import { type PlainRows, tensorOf, tensorReader } from './plain-rows.ts'
 import { SplitStore } from './split-store.ts'
+import { keptTextsOf, keptWords } from './kept-texts.ts'
 
 /**
  * How a worker reaches the driver. A task worker gives its `store`, and follows one split at a time. With `askNow`, a rank thread asks for
@@ -39,6 +40,8 @@ export class RecipeFollower {
   readonly #store: SplitStore
   /** Features and target come from one reading of their source. */
   readonly #read = new Map<string, Promise<SomeRows | undefined>>()
+  /** The free texts of the splits that the store cannot reach. */
+  readonly #texts = new Map<KeptSplit, SplitReader>()
   /** Whether rows came from their source, which may differ from the driver's. */
   hasReadSource = false
 
@@ -68,11 +71,21 @@ export class RecipeFollower {
       case 'prepared': {
         // Most workers need no preprocessing, and start faster without its code.
         const { preparedRows } = await import('../preprocessing/prepared-rows.ts')
-        return preparedRows(recipe, await this.follow(recipe.of, range), recipe.other && (await this.follow(recipe.other, range)))
+        const table = { ...recipe.table, categories: recipe.table.categories?.map((words) => this.#withOwnTexts(words)) }
+        return preparedRows(
+          { ...recipe, table },
+          await this.follow(recipe.of, range),
+          recipe.other && (await this.follow(recipe.other, range)),
+        )
       }
       case 'sparse':
         return await this.#sparse(recipe, range)
     }
+  }
+
+  #withOwnTexts(words: readonly string[] | null): readonly string[] | null {
+    const kept = keptTextsOf(words)
+    return kept ? keptWords({ ...kept, readerOf: (split) => this.#store.reader(split, 'texts') ?? this.#texts.get(split) }) : words
   }
 
   async #kept(recipe: Recipe & KeptRecipe, range: RowRange): Promise<LazyRows> {
@@ -82,6 +95,8 @@ export class RecipeFollower {
       if (this.#store.reader(splits[index], part)) continue
       const computed = of && lazyTensor(await this.follow(of, { start: first + start, end: first + end }))
       readers.set(index, computed ? tensorReader(computed, first) : await this.#readAgain(splits[index], part))
+      if (part === 'features' && splits[index].textBytes && !this.#store.reader(splits[index], 'texts'))
+        this.#texts.set(splits[index], await this.#readAgain(splits[index], 'texts'))
     }
     return keptRows(recipe, this.#store, ({ index }) => readers.get(index)!)
   }
@@ -96,7 +111,8 @@ export class RecipeFollower {
     } catch (error) {
       // The source has changed or is gone, but a task worker may still have the rows.
       if (!(error instanceof DataError)) throw error
-      return tensorReader(tensorOf((await driver.ask({ ...named, start: 0, end: split.rows } satisfies RowsQuestion)) as PlainRows))
+      const end = part === 'texts' ? split.textBytes! : split.rows
+      return tensorReader(tensorOf((await driver.ask({ ...named, start: 0, end } satisfies RowsQuestion)) as PlainRows))
     }
   }
 

@@ -5,13 +5,15 @@ import { freeBatch, openBatch } from './batches.ts'
 import { callingThread } from './calling-thread.ts'
 import { workersOfRows } from './holders.ts'
 import { keptRows } from './kept-rows.ts'
-import type { Batch, KeptSplit, Part, Place } from './kept-split.ts'
+import type { Batch, KeptSplit, Place } from './kept-split.ts'
 import { overSplits, type PassOptions, type Split, type SplitTask } from './over-splits.ts'
 import { tensorReader } from './plain-rows.ts'
 import { splitStarts } from './split-starts.ts'
 import { addressOf, startTask } from './start-task.ts'
 import type { ItemTask, TaskAddress } from './task.ts'
 import { thisWorker } from './this-worker.ts'
+
+type Part = 'features' | 'target'
 
 interface Keeping {
   /** Each tensor has its own batch, because datasets share their targets. */

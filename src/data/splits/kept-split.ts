@@ -6,11 +6,13 @@ import type { ScratchRef } from '../disk/scratch-file.ts'
 import type { Recoding } from './recode.ts'
 import type { TaskAddress } from './task.ts'
 
-export type Part = 'features' | 'target'
+export type Part = 'features' | 'target' | 'texts'
 
 export interface SplitTensors {
   readonly features: Tensor
   readonly target?: Tensor | undefined
+  /** The bytes of its free texts; see packed-texts.ts. */
+  readonly texts?: Tensor | undefined
 }
 
 /** The splits that one pass has kept. A worker has one file for each batch. */
@@ -32,6 +34,7 @@ export interface FiledSplit {
   readonly file: ScratchRef
   readonly features: FiledTensor
   readonly target?: FiledTensor | undefined
+  readonly texts?: FiledTensor | undefined
 }
 
 export interface Place {
@@ -46,6 +49,8 @@ export interface KeptSplit {
   readonly index: number
   readonly rows: number
   readonly isSparse: boolean
+  /** The size of its free texts, if it has any. */
+  readonly textBytes?: number | undefined
   /** The item of the lineage, and the CRC-32 of the rows that it gave at first. */
   readonly item?: unknown
   readonly checksum?: number

@@ -16,7 +16,7 @@ import { thisWorker } from './this-worker.ts'
 
 /** `release` is called if the memory of the tensors is no longer needed. */
 type Read<Summary> = SplitTensors & { readonly summary: Summary; readonly release?: () => void }
-type Kept = Pick<KeptSplit, 'rows' | 'isSparse' | 'checksum' | 'place'> & { readonly summary: unknown }
+type Kept = Pick<KeptSplit, 'rows' | 'isSparse' | 'textBytes' | 'checksum' | 'place'> & { readonly summary: unknown }
 
 /** Runs the lineage of a batch for the first time. */
 export const readAndKeep: ItemTask<Batch, [number, unknown], Kept> = {
@@ -38,7 +38,7 @@ function keeping(batch: Batch, read: (item: never) => unknown, isDriver = false)
     }
     const checksum = checksumOfSplit(tensors)
     if (place.filed) release?.()
-    return { summary, place, rows: features.shape[0], isSparse: isSparse(features), checksum }
+    return { summary, place, rows: features.shape[0], isSparse: isSparse(features), textBytes: tensors.texts?.shape[0], checksum }
   }
 }
 

@@ -1,9 +1,13 @@
 import { exportsOn } from '../../base/kernels/kernel-memory.ts'
 import type { F32, NumericArray } from '../../base/memory/dtype.ts'
 import { Segment } from '../../base/memory/segment.ts'
+import { cellOfText } from './text-cells.ts'
 
-/** For each column of a split: the value that each of its own codes has in the whole table. NaN and negative codes stay. */
-export type Recoding = readonly (ArrayLike<number> | undefined)[]
+/**
+ * For each column of a split: the value that each of its own codes has in the whole table, or the number of its first kept text. NaN and
+ * negative codes stay.
+ */
+export type Recoding = readonly (ArrayLike<number> | number | undefined)[]
 
 /** The kernel takes blocks with this many values. */
 const blockLength = { least: 256, most: 2 ** 20 } as const
@@ -15,12 +19,13 @@ export function recode(own: NumericArray, rows: number, recoding: Recoding | und
   const width = (own.length / rows) | 0
   const suitsKernel =
     own instanceof Float32Array && into instanceof Float32Array && own.length >= blockLength.least && own.length <= blockLength.most
-  if (suitsKernel && recoding?.every((values) => !values || values.length <= own.length)) {
-    into.set(recodedByKernel(own, width, recoding))
-    return
+  const usesKernel = suitsKernel && recoding?.every((values) => typeof values !== 'object' || values.length <= own.length)
+  if (usesKernel) into.set(recodedByKernel(own, width, recoding!))
+  else if (into !== own) into.set(own)
+  for (const [column, values] of recoding?.entries() ?? []) {
+    if (typeof values === 'number') for (let at = column; at < own.length; at += width) into[at] = cellOfText(values + into[at])
+    else if (values && !usesKernel) replaceCodes(into, column, own.length, width, values)
   }
-  if (into !== own) into.set(own)
-  for (const [column, values] of recoding?.entries() ?? []) if (values) replaceCodes(into, column, own.length, width, values)
 }
 
 /** Replaces the codes of one column of dense rows by their numbers. */
@@ -36,7 +41,7 @@ function recodedByKernel(own: Float32Array, width: number, recoding: Recoding): 
   const end = room.byteOffset + own.byteLength
   room.set(own)
   for (const [column, values] of recoding.entries()) {
-    if (!values) continue
+    if (typeof values !== 'object') continue
     room.set(values, own.length)
     exportsOn(room).recodeColumn(room.byteOffset + 4 * column, end, 4 * width, end)
   }

@@ -31,7 +31,7 @@ export class SplitStore {
   readonly #readAgain: KeptSplit[] = []
 
   /** Writes a split to this thread's file. Undefined if the disk has too little room. */
-  keep(batch: Batch, index: number, { features, target }: SplitTensors): FiledSplit | undefined {
+  keep(batch: Batch, index: number, { features, target, texts }: SplitTensors): FiledSplit | undefined {
     const shelf = this.#shelf(batch)
     const before = shelf.own?.sizeBytes ?? 0
     if (shelf.isFull || before > mostShare[batch.lineage ? 'read' : 'computed'] * freeScratchBytes()) return undefined
@@ -39,7 +39,12 @@ export class SplitStore {
       shelf.own ??= ScratchFile.create()
       const file = shelf.own
       shelf.files.set(file.ref.name, file)
-      shelf.filed.set(index, { file: file.ref, features: fileTensor(file, features), target: target && fileTensor(file, target) })
+      shelf.filed.set(index, {
+        file: file.ref,
+        features: fileTensor(file, features),
+        target: target && fileTensor(file, target),
+        texts: texts && fileTensor(file, texts),
+      })
     } catch (error) {
       if (!(error instanceof MemoryError)) throw error
       shelf.own?.truncate(before)
@@ -105,9 +110,9 @@ export class SplitStore {
   }
 }
 
-export function checksumOfSplit({ features, target }: SplitTensors): number {
+export function checksumOfSplit({ features, target, texts }: SplitTensors): number {
   let checksum = 0
-  for (const tensor of target ? [features, target] : [features])
+  for (const tensor of [features, target, texts].filter((each) => each !== undefined))
     for (const values of storedValues(tensor)) checksum = checksumOf([bytesOf(values)], checksum)
   return checksum
 }

@@ -7,6 +7,7 @@ import { TermCounter, type Weighting } from '../terms.ts'
 import type { Pass, Summaries, Summary, TargetPass } from './pass.ts'
 import { addSums, firstPresent, joinSpreads, noSpread, noSums, spreadOfSums } from './spread.ts'
 import { Tally } from './tally.ts'
+import { keptTextsOf, sampledShare, withTexts } from '../../splits/kept-texts.ts'
 
 /** The rows of a block. `targets` is present if a pass needs it. */
 export interface BlockRows extends RowPlace {
@@ -33,7 +34,7 @@ export function collectorFor(pass: Pass, { words }: ColumnInfo): Collector {
     case 'sample':
       return sampleCollector(pass.share)
     case 'terms':
-      return termCollector(words!, pass.options)
+      return (keptTextsOf(words) ? keptTermCollector : termCollector)(words!, pass.options)
     case 'targets':
       return targetCollector(pass)
   }
@@ -128,6 +129,23 @@ function termCollector(texts: readonly string[], options: Weighting): Collector<
     merge: (other) => terms.merge(other),
     result() {
       terms.add(texts, codes.result(), options)
+      return terms.counts
+    },
+  }
+}
+
+/** Counts the terms of a sample, because rare terms would make the summaries grow with the rows. */
+function keptTermCollector(words: readonly string[], options: Weighting): Collector<Summaries['terms']> {
+  const sample = sampleCollector(sampledShare(words)!)
+  const terms = new TermCounter()
+  return {
+    add: (values, rows) => sample.add(values, rows),
+    merge: (other) => terms.merge(other),
+    result() {
+      const own = withTexts({ words, values: sample.result() })
+      const codes = codeCounter(own.words.length)
+      codes.add(own.values, { first: 0, count: own.values.length })
+      terms.add(own.words, codes.result(), options)
       return terms.counts
     },
   }

@@ -5,6 +5,7 @@ import { remembered } from '../remembered.ts'
 import type { Column } from '../table.ts'
 import { textsOf } from '../terms.ts'
 import { emptyTexts, type Grams, gramsAt, gramsOf, projectAll, type Projection, weightsOf } from './grams.ts'
+import { withTexts } from '../../splits/kept-texts.ts'
 
 /** For each output column, the weights of each fold. */
 type Weights = OutOfFold['ofFolds']
@@ -13,7 +14,8 @@ type Weights = OutOfFold['ofFolds']
 const [mostKept, fewestRows] = [2 ** 21, 64]
 
 /** The texts of the rows in order of appearance, and the position of each row's text. A missing value is an empty text. */
-export function distinctTexts(column: Column): { readonly texts: readonly string[]; readonly places: Int32Array } {
+export function distinctTexts(given: Column): { readonly texts: readonly string[]; readonly places: Int32Array } {
+  const column = withTexts(given)
   const { values } = column
   const words = values.every(Number.isNaN) ? [] : textsOf('StringEncoder', column)
   const [empty, found] = [new Set(emptyTexts(column)), new Map<string, number>()]
@@ -67,7 +69,7 @@ export function encodeColumn(column: Column, fact: Projection, training?: OutOfF
   const [weights, folds] = [training?.ofFolds ?? weightsOf(fact), training?.folds]
   const numFolds = weights[0].length
   const numSlots = ((words?.length ?? 0) + 1) * numFolds
-  const kept = words && values.length >= fewestRows && numSlots * weights.length <= mostKept ? keptFor(weights)(words) : undefined
+  const kept = words?.length && values.length >= fewestRows && numSlots * weights.length <= mostKept ? keptFor(weights)(words) : undefined
   // A reader may have added words since the last block.
   if (kept?.isKnown.length !== numSlots) return encodeRows(column, fact, weights, folds)
   const { isKnown, outputs } = kept

@@ -9,13 +9,19 @@ import { MergedTexts } from '../merged-texts.ts'
 import { hasGrades, tableDataset, type TableFindings } from '../table-dataset.ts'
 import { CategoryLimit, factsOf, type FeatureFacts, manyTexts } from '../table-feature.ts'
 import { Table } from '../table.ts'
-import { factsIfIds, type IdSample, joinSamples } from './dropped-ids.ts'
+import { factsIfFree, factsIfIds, type HashSample, joinSamples } from './unique-texts.ts'
 import type { FileSplit } from './file-split.ts'
 import type { TablePlan } from './table-plan.ts'
 import type { SplitSummary, TableItem } from './table-split.ts'
 import { MergedCategories } from './merged-categories.ts'
 import { copiedRows } from '../../disk/blocks.ts'
 import { columnOf } from '../../rows/views.ts'
+import { grouped } from '../../../base/text/format.ts'
+import { faultAt } from '../../files/file-fault.ts'
+import { keptWords, type TextPiece } from '../../splits/kept-texts.ts'
+import type { PackedColumn } from '../../splits/packed-texts.ts'
+import { mostKeptTexts } from '../../splits/text-cells.ts'
+import { nameOfColumn } from '../table-columns.ts'
 
 /** Thrown if the splits were read in ways that do not fit together. With `task`, they will fit after another reading. */
 export class Mismatch extends Error {
@@ -27,12 +33,12 @@ export class Mismatch extends Error {
   }
 }
 
-/** Thrown if some splits have dropped the texts of these columns, although the whole table has no ids there. */
-export class FalseIds extends Error {
+/** Thrown if some splits have not sent the texts of these columns, although the whole table has categories there. */
+export class NotUnique extends Error {
   readonly columns: readonly number[]
 
   constructor(columns: readonly number[]) {
-    super('some columns only seemed to have ids')
+    super('some columns only seemed to have ids or free text')
     this.columns = columns
   }
 }
@@ -45,6 +51,8 @@ export interface MergedSplit {
   readonly places: Map<number, Int32Array>
   /** By feature: the order in which it has converted dates. */
   readonly orders: Map<number, DateOrder>
+  /** By feature: where it keeps free texts. */
+  readonly packed: Map<number, PackedColumn>
   /** The place of each code of its target among the merged labels. */
   readonly labels: Int32Array
 }
@@ -61,7 +69,9 @@ export class MergedTable {
   readonly #limit: CategoryLimit
   readonly #categories: readonly (MergedCategories | undefined)[]
   readonly #labelPlaces = new Map<string, number>()
-  readonly #ids = new Map<number, IdSample>()
+  readonly #ids = new Map<number, HashSample>()
+  readonly #free = new Map<number, HashSample>()
+  readonly #filled: number[] = []
   #notes: LineNotes
 
   constructor(plan: TablePlan) {
@@ -78,10 +88,21 @@ export class MergedTable {
   /** @param split - Has the true line @throws {Mismatch} */
   add(split: FileSplit, kept: KeptSplit, summary: SplitSummary): void {
     const { findings } = this
-    const own: MergedSplit = { kept, item: summary.item, places: new Map(), orders: new Map(), labels: this.#addLabels(summary) }
-    for (const [at, { texts, order, ids }] of summary.features) {
+    const own: MergedSplit = {
+      kept,
+      item: summary.item,
+      places: new Map(),
+      orders: new Map(),
+      packed: new Map(),
+      labels: this.#addLabels(summary),
+    }
+    for (const [at, { texts, order, ids, free }] of summary.features) {
       const places = this.#categories[at]!.add(texts, summary.rows)
-      if (ids) this.#ids.set(at, joinSamples(ids, this.#ids.get(at)))
+      this.#filled[at] = (this.#filled[at] ?? 0) + summary.filled[at]
+      if (free) {
+        this.#free.set(at, joinSamples(free.sample, this.#free.get(at)))
+        own.packed.set(at, free.packed)
+      } else if (ids) this.#ids.set(at, joinSamples(ids, this.#ids.get(at)))
       else if (order) own.orders.set(at, order)
       else own.places.set(at, places)
     }
@@ -95,25 +116,49 @@ export class MergedTable {
     if (this.rows >= manyTexts) this.#limit.forecast(this.rows, this.#plan.rows)
   }
 
-  /** Decides the categories and the orders of dates. @throws {FalseIds} */
+  /** Decides the categories and the orders of dates. @throws {NotUnique} */
   facts(): FeatureFacts[] {
     const { features, columns, options } = this.findings
     const facts = features.map((feature, at) => {
-      const ids = this.#ids.get(at)
+      const [ids, free] = [this.#ids.get(at), this.#free.get(at)]
+      if (free) return factsIfFree(free, feature.codes!.texts, this.#filled[at])
       return ids ? factsIfIds(ids, feature.codes!.texts, this.rows) : factsOf(feature, columns, options, this.rows)
     })
     if (facts.every((own) => own !== undefined)) return facts
-    throw new FalseIds(features.filter((_, at) => !facts[at]).map(({ column }) => column))
+    throw new NotUnique(features.filter((_, at) => !facts[at]).map(({ column }) => column))
   }
 
-  finish(facts: readonly FeatureFacts[]): Dataset {
+  finish(found: readonly FeatureFacts[]): Dataset {
+    const pieces = found.map(({ unique }, at) => (unique === 'free text' ? this.#textPieces(at) : undefined))
+    const facts = found.map((own, at) => (pieces[at] ? { ...own, words: keptWords({ pieces: pieces[at] }) } : own))
     const { columns, options } = this.findings
     const kept = this.splits.map((split) => split.kept)
     for (const { words } of facts) if (words) sendOnce(kept[0].batch, words)
-    const recodings = this.splits.map(({ places }) => recoding(facts.map(({ numbers }, at) => finalCodes(places.get(at), numbers))))
+    const recodings = this.splits.map(({ places }, index) =>
+      recoding(facts.map(({ numbers }, at) => pieces[at]?.[index].first ?? finalCodes(places.get(at), numbers))),
+    )
     const features = keptTensor(kept, 'features', { dtype: options.dtype!, shape: [this.rows, facts.length] }, recodings)
     const rows = { facts, features, valueAt: leadingValues(features), ...(columns.roles.includes('label') && this.#labelled(kept)) }
     return tableDataset(this.findings, rows, [...this.#plan.assumed, ...listNotes(this.#notes)])
+  }
+
+  #textPieces(at: number): TextPiece[] {
+    const pieces: TextPiece[] = []
+    let first = 0
+    for (const { kept, packed } of this.splits) {
+      pieces.push({ ...packed.get(at)!, split: kept, first })
+      first += packed.get(at)!.count
+    }
+    if (first <= mostKeptTexts) return pieces
+    const { columns, features } = this.findings
+    const what = `${nameOfColumn(columns.names, features[at].column)} has too many texts`
+    throw faultAt(
+      { area: columns.area, path: columns.path },
+      what,
+      `at most ${grouped(mostKeptTexts)}`,
+      grouped(first),
+      'load fewer rows with the option rows',
+    )
   }
 
   #labelled(kept: KeptSplit[]): Pick<Dataset, 'target' | 'classes'> {

@@ -8,13 +8,22 @@ import { fc } from '../../../../tests/property.ts'
 import { tempFolder } from '../../../../tests/temp-folder.ts'
 import { word } from '../../../base/rng.ts'
 import type { Dataset } from '../../dataset.ts'
-import { lazyOf } from '../../disk/lazy-tensor.ts'
+import { lazyOf, lazyTensor } from '../../disk/lazy-tensor.ts'
 import { columnKinds } from '../../preprocessing/column-kinds.ts'
 import { tableOf } from '../../preprocessing/table.ts'
 import type { CsvOptions } from '../csv-options.ts'
 import { readFile as readAlone } from '../read-file.ts'
 import { readFile } from './worker-options.ts'
 import { sourceBytes } from '../../files/part-files.ts'
+import { automaticPreparation } from '../../preprocessing/automatic.ts'
+import { blocks } from '../../rows/blocks.ts'
+import { take } from '../../rows/take.ts'
+import type { RowsQuestion } from '../../splits/answer-worker.ts'
+import { RecipeFollower } from '../../splits/follow-recipe.ts'
+import { rootOf } from '../../splits/holders.ts'
+import type { KeptRecipe } from '../../splits/kept-split.ts'
+import { plainRows } from '../../splits/plain-rows.ts'
+import { thisWorker } from '../../splits/this-worker.ts'
 
 const root = relative('.', tempFolder('on-workers'))
 afterEach(() => vi.unstubAllEnvs())
@@ -163,7 +172,7 @@ it('keeps the texts that a model or the caller may use', async () => {
   const path = write('csv', {
     repeatsInOtherSplits: (row) => `c${row % 2700}`,
     endsEarly: (row) => (row < 2000 ? `c${row}` : null),
-    sentence: (row) => `this is row ${row}`,
+    sentence: (row) => `this is row ${row % 1000}`,
     parts: (row) => `${['red', 'green', 'blue'][draw(row, 3)]}-${row}`,
     needed: features['key'],
     declared: features['key'],
@@ -174,6 +183,42 @@ it('keeps the texts that a model or the caller may use', async () => {
   const [whole, table] = [await readAlone(path, { ...usual, ...options }), await withoutIds(path, ['needed'], options)]
   expect(table.categories).toEqual(whole.categories!.with(-1, ['(id)']))
   expect((await withoutIds(path, ['7'], options)).hash).toBe(whole.hash)
+})
+
+const remark = (row: number): Cell => (row % 9 === 0 ? null : `row ${row} is "${row > 2000 ? 'schön 🙂' : 'fine'}",\nthey said`)
+
+function textsIn(rows: Dataset, name: string): (string | undefined)[] {
+  const [table, at] = [tableOf(rows), rows.featureNames!.indexOf(name)]
+  return Array.from(table.read(at, 0, rows.rows), (code) => table.columns[at].words![code])
+}
+
+it.each(['csv', 'jsonl', 'parquet'])('leaves the free texts of %s in its splits, and lists those of a sample', async (format) => {
+  const ending = (row: number): Cell => (row < 1600 ? remark(row + 1) : null)
+  const path = write(format, { remark, ending, city: features['city'], y: targets['rising'] }, [numRows - 5])
+  const [whole, table] = [await readAlone(path, usual), await withoutIds(path)]
+  const rows = [2999, 0, 1, 2500, 1, 1400, 1401]
+  for (const name of ['remark', 'ending']) {
+    expect(table.categories![table.featureNames!.indexOf(name)]).toHaveLength(0)
+    expect(textsIn(take(table, rows), name)).toEqual(textsIn(take(whole, rows), name))
+    expect([...blocks(table, { rows: 700 })].flatMap((block) => textsIn(block, name))).toEqual(textsIn(whole, name))
+  }
+  expect(columnKinds(tableOf(table))).toEqual(columnKinds(tableOf(whole)))
+})
+
+it('prepares kept texts like categories, also on a worker that cannot reach their files', async () => {
+  const path = write('csv', { remark, y: targets['rising'] })
+  const [listed, kept] = [await withoutIds(path, ['remark']), await withoutIds(path)].map(
+    (rows) => automaticPreparation(rows, 'sparse').fitTransform(rows).features,
+  )
+  const range = { start: 1000, end: 2500 }
+  const expected = plainRows(listed, range)
+  expect(plainRows(kept, range)).toEqual(expected)
+  const recipe = structuredClone(lazyOf(kept)!.recipe!)
+  const { splits } = rootOf(recipe) as KeptRecipe
+  const files = structuredClone(splits)
+  for (const split of splits) split.place = { worker: 0, filed: undefined }
+  const askNow = ({ index, part, start, end }: RowsQuestion) => thisWorker.store.reader(files[index], part)!(start, end)
+  expect(plainRows(lazyTensor(await new RecipeFollower({ askNow }).follow(recipe, range)), range)).toEqual(expected)
 })
 
 it('skips whole splits, and stops inside one', async () => {

@@ -4,7 +4,6 @@ import { DataError } from '../../../base/errors.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { grouped } from '../../../base/text/format.ts'
 import type { Dataset } from '../../dataset.ts'
-import type { DateOrder } from '../../dates/date-order.ts'
 import { requireRowCount } from '../../disk/row-writer.ts'
 import type { ReadContext } from '../../read-context.ts'
 import { freeBatch } from '../../splits/batches.ts'
@@ -15,14 +14,15 @@ import { noNumber } from '../label-column.ts'
 import type { Parts } from '../parts.ts'
 import { nameOfColumn } from '../table-columns.ts'
 import { plainColumns } from '../table-dataset.ts'
-import { possibleIds } from './dropped-ids.ts'
+import { possiblyUnique } from './unique-texts.ts'
 import { bytesOfSplit, type FileSplit } from './file-split.ts'
 import { splitFiles } from './list-splits.ts'
-import { FalseIds, MergedTable, Mismatch } from './merged-table.ts'
+import { NotUnique, MergedTable, Mismatch } from './merged-table.ts'
 import { requireRoomOnWorkers } from './room-on-workers.ts'
 import { runSplits, type Steering } from './run-splits.ts'
 import type { TablePlan } from './table-plan.ts'
 import { type TableInput, type TableItem, tableSplit } from './table-split.ts'
+import type { FeatureFacts } from '../table-feature.ts'
 
 interface PlannedTable {
   readonly reader: string
@@ -46,7 +46,7 @@ export async function readOnWorkers(table: PlannedTable, sizeBytes: number): Pro
   return await readOrGiveBack({
     ...table,
     splits,
-    plan: { ...plan, possibleIds: context.dropsIds && possibleIds(plan, context.dropsIds.except) },
+    plan: { ...plan, possiblyUnique: context.dropsIds && possiblyUnique(plan, context.dropsIds.except) },
   })
 }
 
@@ -58,17 +58,16 @@ async function readOrGiveBack(job: Job): Promise<Dataset | undefined> {
     // The reader has the message for a table without rows.
     if (merged.rows === 0) return undefined
     const facts = merged.facts()
-    const orders = facts.map(({ date }) => date)
-    await correctDates(job, merged, orders)
+    await correctSplits(job, merged, facts)
     const dataset = merged.finish(facts)
     parts.settled = { columns: plainColumns(merged.findings, dataset), ...(plan.layout && { layout: plan.layout }) }
     return dataset
   } catch (error) {
     parts.restart()
-    if (error instanceof FalseIds) {
+    if (error instanceof NotUnique) {
       for (const { kept } of merged.splits) freeBatch(kept.batch.id)
-      const others = plan.possibleIds!.filter((column) => !error.columns.includes(column))
-      return await readOrGiveBack({ ...job, plan: { ...plan, possibleIds: others } })
+      const others = plan.possiblyUnique!.filter((column) => !error.columns.includes(column))
+      return await readOrGiveBack({ ...job, plan: { ...plan, possiblyUnique: others } })
     }
     const isWordOfClass = error instanceof DataError && error.details['expected'] === noNumber && merged.label.hasClasses
     if (!isWordOfClass && !(error instanceof Mismatch)) throw error
@@ -127,17 +126,22 @@ function rangeSteering({ plan }: Job, merged: MergedTable): Steering<TableItem, 
   }
 }
 
-/** Reads those splits again that have converted their timestamps in another order than the whole table has. */
-async function correctDates(job: Job, merged: MergedTable, orders: readonly (DateOrder | undefined)[]): Promise<void> {
+/** Reads those splits again that differ from the whole table in the order of their timestamps, or have not kept its free texts. */
+async function correctSplits(job: Job, merged: MergedTable, facts: readonly FeatureFacts[]): Promise<void> {
+  const [orders, areFree] = [facts.map(({ date }) => date), facts.map(({ unique }) => unique === 'free text')]
   const { columns, features } = merged.findings
   const mismatch = (at: number) => new Mismatch(`${nameOfColumn(columns.names, features[at].column)} has dates in no single, clear format`)
-  const wrong = merged.splits.filter((split) => [...split.orders].some(([at, order]) => order !== orders[at]))
+  const wrong = merged.splits.filter(
+    (split) =>
+      [...split.orders].some(([at, order]) => order !== orders[at]) || areFree.some((isFree, at) => isFree && !split.packed.has(at)),
+  )
   if (wrong.length === 0) return
   for (const split of wrong) for (const at of split.orders.keys()) if (!orders[at]) throw mismatch(at)
   const items = wrong.map(({ item }) => item)
-  for await (const { value } of readBatch(job, merged, items, { orders })) {
+  for await (const { value } of readBatch(job, merged, items, { orders, areFree })) {
     const split = wrong.shift()!
     for (const [at, { order }] of value!.features) if (order !== (split.orders.has(at) ? orders[at] : undefined)) throw mismatch(at)
+    for (const [at, { free }] of value!.features) if (free) split.packed.set(at, free.packed)
     split.kept = value!.kept
   }
 }

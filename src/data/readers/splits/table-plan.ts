@@ -30,8 +30,8 @@ export interface TablePlan {
   readonly layout?: CsvLayout
   /** The encoding that the first rows have shown. */
   readonly encoding?: string | undefined
-  /** The columns whose texts are dropped if they are ids; see dropped-ids.ts. */
-  readonly possibleIds?: readonly number[] | undefined
+  /** The columns whose texts do not reach the driver if they are ids or free text; see unique-texts.ts. */
+  readonly possiblyUnique?: readonly number[] | undefined
 }
 
 /** Signs that the first rows did not show all columns and their types. */

@@ -1,5 +1,5 @@
 /** The task that reads one split of a table. */
-import type { Dataset, Tensor } from '../../dataset.ts'
+import type { Dataset } from '../../dataset.ts'
 import type { DateOrder } from '../../dates/date-order.ts'
 import { makeDataset } from '../../make-dataset.ts'
 import { flagOf } from '../../spellings.ts'
@@ -15,12 +15,15 @@ import type { Stray } from '../strays.ts'
 import type { TableFindings } from '../table-dataset.ts'
 import { type Feature, type FeatureFacts, mayBeDates } from '../table-feature.ts'
 import type { Table } from '../table.ts'
-import { type IdSample, sampleIfIds } from './dropped-ids.ts'
+import { areFreeTexts, type HashSample, sampleIfIds, sampleOf } from './unique-texts.ts'
 import { type FileSplit, filesOf } from './file-split.ts'
 import { readSplit, type SplitOutcome } from './run-splits.ts'
 import { datesInOrder, decisiveDates, guessDates } from './split-dates.ts'
 import type { SplitReader, TablePlan, TypeDoubts } from './table-plan.ts'
 import { GrowableArray } from '../../growable-array.ts'
+import type { SplitTensors } from '../../splits/kept-split.ts'
+import { type PackedColumn, TextPacker } from '../../splits/packed-texts.ts'
+import { declaredTypes } from '../table-columns.ts'
 
 export interface TableInput {
   readonly plan: TablePlan
@@ -30,6 +33,8 @@ export interface TableInput {
   readonly strays: readonly Stray[]
   /** The order of the dates in each feature, once all splits have been merged. */
   readonly orders?: readonly (DateOrder | undefined)[]
+  /** Whether each feature has free text, at the same time. */
+  readonly areFree?: readonly boolean[]
 }
 
 export interface TableItem extends FileSplit {
@@ -44,7 +49,9 @@ export interface FeatureSummary {
   /** Set if the rows have days instead of codes. `texts` is then a sample. */
   readonly order?: DateOrder
   /** Set if the rows had ids. `texts` is then empty. */
-  readonly ids?: IdSample
+  readonly ids?: HashSample
+  /** Set if the worker keeps the texts. `texts` is then empty, too. */
+  readonly free?: { readonly sample: HashSample; readonly packed: PackedColumn }
 }
 
 /** Everything that the driver needs to know about the rows of a split. */
@@ -54,6 +61,8 @@ export interface SplitSummary extends Pick<TableFindings, 'missingCount' | 'unla
   readonly counts: readonly PartRows[]
   /** By the position of the feature. Numbers and given categories are left out. */
   readonly features: ReadonlyMap<number, FeatureSummary>
+  /** By feature: the number of rows with a value, if it may have free text. */
+  readonly filled: readonly number[]
   readonly rounded: readonly number[]
   /** The texts of the target, in order of appearance. If it has values, these are the texts that showed it. */
   readonly labels: readonly string[]
@@ -64,9 +73,7 @@ export interface SplitSummary extends Pick<TableFindings, 'missingCount' | 'unla
   readonly doubts: TypeDoubts
 }
 
-interface SplitRows {
-  readonly features: Tensor
-  readonly target?: Tensor
+interface SplitRows extends SplitTensors {
   readonly summary: SplitOutcome<SplitSummary>
   readonly release?: () => void
 }
@@ -94,6 +101,7 @@ class SummarisingReader implements SplitReader {
   readonly startsFile: boolean
   readonly room: SplitReader['room']
   #summary: SplitSummary | undefined
+  readonly #texts = new TextPacker()
   readonly #input: TableInput
   readonly #item: TableItem
   readonly #parts: Parts
@@ -116,7 +124,7 @@ class SummarisingReader implements SplitReader {
       readerById(item.reader)!.read(columns.path, { ...ofAll, ...item.range }, context, this.#parts),
     )
     const features = value?.features ?? { dtype: 'float32', shape: [0, 1], values: new Float32Array(0) }
-    return { features, ...(value?.target && { target: value.target }), summary: { ...ending, value: this.#summary } }
+    return { features, target: value?.target, texts: this.#texts.finish(), summary: { ...ending, value: this.#summary } }
   }
 
   begin({ findings: { strays, columns } }: Table): void {
@@ -127,10 +135,14 @@ class SummarisingReader implements SplitReader {
     const { findings, rows, label } = table
     const { features, strays, merged, missingCount, unlabelledCount } = findings
     const { allCounts: counts, doubts } = this.#parts
-    const coded = features.map((feature, at) => codesOfIds(feature, this.plan, rows) ?? codesOf(feature, table, this.#input.orders?.[at]))
+    const mayHaveGaps = ({ column }: Feature) => missingCount > 0 && this.plan.possiblyUnique?.includes(column)
+    const filled = features.map((feature, at) => rows - (mayHaveGaps(feature) ? countGaps(this.room.view(), at, table.width) : 0))
+    const coded = features.map(
+      (feature, at) => this.#codesIfUnique(table, at, filled[at]) ?? codesOf(feature, table, this.#input.orders?.[at]),
+    )
     const { target, texts: labels } = label.finishPart()
     this.#summary = {
-      ...{ item: this.#item, rows, counts, missingCount, unlabelledCount, labels, notes, doubts },
+      ...{ item: this.#item, rows, filled, counts, missingCount, unlabelledCount, labels, notes, doubts },
       features: new Map(coded.flatMap(({ summary }, at) => (summary ? [[at, summary]] : []))),
       rounded: features.flatMap(({ isRounded }, at) => (isRounded ? at : [])),
       hasValues: !label.wantsText,
@@ -139,14 +151,26 @@ class SummarisingReader implements SplitReader {
     }
     return makeDataset({ name: 'split', features: table.finishFeatures(coded), target: table.labelColumn < 0 ? undefined : target })
   }
+
+  #codesIfUnique({ findings, rows }: Table, at: number, filled: number): Codes | undefined {
+    const { column, codes, isClosed } = findings.features[at]
+    const { possiblyUnique, columns, options } = this.plan
+    if (!codes || isClosed || !possiblyUnique?.includes(column)) return undefined
+    const { texts } = codes
+    const isDeclared = declaredTypes({ ...columns, width: columns.roles.length }, options).has(column)
+    if (this.#input.areFree?.[at] ?? areFreeTexts(texts, filled, isDeclared))
+      return { summary: { texts: [], free: { sample: sampleOf(texts), packed: this.#texts.add(texts) } } }
+    const ids = isDeclared ? undefined : sampleIfIds(columns.names?.[column] ?? '', texts, rows)
+    return ids && { numbers: new Float64Array(codes.size), summary: { texts: [], ids } }
+  }
 }
 
 type Codes = Pick<FeatureFacts, 'numbers' | 'codedRows'> & { readonly summary?: FeatureSummary }
 
-function codesOfIds({ column, codes, isClosed }: Feature, { possibleIds, columns }: TablePlan, rows: number): Codes | undefined {
-  if (!codes || isClosed || !possibleIds?.includes(column)) return undefined
-  const ids = sampleIfIds(columns.names?.[column] ?? '', codes.texts, rows)
-  return ids && { numbers: new Float64Array(codes.size), summary: { texts: [], ids } }
+function countGaps(values: ArrayLike<number>, column: number, width: number): number {
+  let count = 0
+  for (let at = column; at < values.length; at += width) if (Number.isNaN(values[at])) count++
+  return count
 }
 
 function codesOf({ column, codes, isClosed, settled }: Feature, table: Table, order: DateOrder | undefined): Codes {
