@@ -19,6 +19,9 @@ const characters = Array.from({ length: 128 }, (_, code) => String.fromCharCode(
 /** The high bit tells a character from the unused bytes of a key. */
 const keyBytes = Uint8Array.from(characters, (character) => 128 + character.charCodeAt(0))
 
+/** Bytes are read several times as fast as the characters of a string, of which V8 has many kinds. */
+const room = Buffer.alloc(2 ** 14)
+
 export class AsciiTokens {
   readonly #kinds: Uint8Array
   readonly #shortest: number
@@ -34,16 +37,18 @@ export class AsciiTokens {
   numbersIn(text: string, numberOf: (token: string) => number): number[] {
     const kinds = this.#kinds
     const slots = this.#slots
+    const bytes = text.length > room.length ? Buffer.alloc(text.length) : room
+    const length = bytes.write(text, 0, 'latin1')
     const numbers: number[] = []
-    for (let end = 0; end < text.length; ) {
+    for (let end = 0; end < length; ) {
       const start = end++
-      const kind = kinds[text.charCodeAt(start)]
+      const kind = kinds[bytes[start]]
       if (kind === isSkipped) continue
       let high = 0
       let middle = 0
-      let low = keyBytes[text.charCodeAt(start)]
-      for (; kind === isLetter && end < text.length; end++) {
-        const code = text.charCodeAt(end)
+      let low = keyBytes[bytes[start]]
+      for (; kind === isLetter && end < length; end++) {
+        const code = bytes[end]
         if (kinds[code] !== isLetter) break
         high = (high << 8) | (middle >>> 24)
         middle = (middle << 8) | (low >>> 24)

@@ -106,6 +106,7 @@ function isNoise(scores: Float32Array, standard: Float64Array, target: FoldedTar
 
 /** Approximates the first singular vectors by power iteration. Vectors beyond the rank of the texts are zero. */
 export function singularWeights(rows: Grams, rarity: Float64Array, count: number, seed: number): Float64Array[] {
+  if (count === 0) return []
   const random = rng(seed, 1)
   const sample = permutation(seed, 3, rows.scales.length).slice(0, mostSampled).sort()
   const found: Float64Array[] = []

@@ -4,7 +4,7 @@ import type { OutOfFold } from '../cross-fitting.ts'
 import { remembered } from '../remembered.ts'
 import type { Column } from '../table.ts'
 import { textsOf } from '../terms.ts'
-import { emptyTexts, type Grams, gramsAt, gramsOf, projectAll, type Projection, weightsOf } from './grams.ts'
+import { emptyTexts, type Grams, gramsAt, gramsOf, project, projectAll, type Projection, weightsOf } from './grams.ts'
 import { withTexts } from '../../splits/kept-texts.ts'
 
 /** For each output column, the weights of each fold. */
@@ -28,10 +28,27 @@ export function distinctTexts(given: Column): { readonly texts: readonly string[
   return { texts: [...found.keys()], places }
 }
 
+/** Like {@link distinctTexts}, but a text may repeat. If most rows have their own text, finding the repeats would cost more than it saves. */
+function listedTexts(given: Column): ReturnType<typeof distinctTexts> {
+  const column = withTexts(given)
+  const { words, values } = column
+  if (!words || words.length > values.length) return distinctTexts(column)
+  const empty = emptyTexts(column)
+  const longest = Math.max(...empty.map(({ length }) => length))
+  const texts = [...words.map((word) => (word.length <= longest && empty.includes(word) ? '' : word)), '']
+  const places = new Int32Array(values.length)
+  for (let row = 0; row < values.length; row++) places[row] = Number.isNaN(values[row]) ? words.length : values[row]
+  return { texts, places }
+}
+
 function encodeRows(column: Column, fact: Projection, weights: Weights, folds?: ArrayLike<number>): Float64Array[] {
-  const { texts, places } = distinctTexts(column)
+  const { texts, places } = listedTexts(column)
+  const grams = gramsOf(texts, fact)
+  // A text that few rows share is not needed in the models of all folds.
+  if (folds && weights.length * places.length < 2 * texts.length)
+    return weights.map((ofFolds) => new Float64Array(places.length).map((_, row) => project(grams, places[row], ofFolds[folds[row]])))
   const models = [...new Set(weights.flat())]
-  const projected = projectMany(gramsOf(texts, fact), models)
+  const projected = projectMany(grams, models)
   return weights.map((ofFolds) => {
     const [values, ofTexts] = [new Float64Array(places.length), ofFolds.map((own) => projected[models.indexOf(own)])]
     for (let row = 0; row < values.length; row++) values[row] = ofTexts[folds ? folds[row] : 0][places[row]]

@@ -8,6 +8,7 @@ import { AsciiTokens, type TokenForm } from '../ascii-tokens.ts'
 import { remembered } from '../remembered.ts'
 import { type ColumnInfo, missingTexts } from '../table.ts'
 import { beyondAscii, matchesOf, spacedLetter } from '../terms.ts'
+import { sortByKey } from '../../rows/order.ts'
 
 /** The pattern of a token, and the most tokens in an n-gram. A character includes its combining marks. */
 export const analyzers = {
@@ -89,7 +90,9 @@ export function commonHashes({ starts, grams }: Grams): { readonly hashes: numbe
       if (seenUntil[hash] < next && counts[hash]++ === 0) found.push(hash)
       seenUntil[hash] = next
     }
-  const kept = found.length > mostKept ? found.sort((a, b) => counts[b] - counts[a]).slice(0, mostKept) : found
+  const order = new Int32Array(found)
+  if (found.length > mostKept) sortByKey(new Uint32Array(order.map((hash) => ~counts[hash])), order)
+  const kept = Array.from(order.subarray(0, mostKept))
   return { hashes: [-1, ...kept], counts: [0, ...kept.map((hash) => counts[hash])] }
 }
 
