@@ -6,6 +6,7 @@ import { hashArrays } from './hash.ts'
 import { isSparse } from './sparse.ts'
 import { hasRecipe, sumsOf } from './facts/tensor-facts.ts'
 import { joinChecksums } from '../base/files/join-checksums.ts'
+import { keptTextsOf } from './splits/kept-texts.ts'
 
 /** Sparse rows above this dense size are hashed without their zeros, because hashing would take longer than most fits. */
 const mostHashedZeros = 2 ** 28
@@ -20,15 +21,18 @@ export function hasFingerprint(dataset: Dataset, fingerprint: string | undefined
   return [fingerprintOf, hashOfValues, hashOfChecksums, ({ hash }: Dataset) => hash].some((hashOf) => hashOf(dataset) === fingerprint)
 }
 
-/** The workers compute the checksums of their splits. They are joined, so the result does not depend on where the splits end. */
-function hashOfChecksums({ features, target, normalize }: Dataset): string {
+/** The workers compute the checksums of their splits. They are joined, so that only kept texts depend on where the splits end. */
+function hashOfChecksums({ features, target, normalize, categories = [] }: Dataset): string {
   const partOf = (tensor: Tensor) => {
     const values = new Uint32Array(3)
     for (const { checksums } of sumsOf(tensor))
       for (const [at, { sum, bytes }] of checksums.entries()) values[at] = joinChecksums(values[at], sum, bytes)
     return { label: `checksums ${tensor.dtype} ${tensor.shape.join('x')} ${normalize.scale} ${normalize.shift}`, values }
   }
-  return hashArrays((target ? [features, target] : [features]).map(partOf))
+  // The cells of kept texts only count them, so a changed text shows only in the checksum of its split.
+  const kept = categories.flatMap((words) => keptTextsOf(words) ?? [])
+  const ofTexts = kept.map(({ pieces }) => ({ label: 'texts', values: Uint32Array.from(pieces, ({ split }) => split.checksum!) }))
+  return hashArrays([...(target ? [features, target] : [features]).map(partOf), ...ofTexts])
 }
 
 /** It equals `dataset.hash`, except for large sparse rows, whose zeros it skips. */

@@ -47,6 +47,17 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
     expect(await fitWith('data')).toBeLessThan(0.1)
   })
 
+  it('keeps its free texts, and sends those of the samples', async () => {
+    const tone = (row: number): string => (row % 3 === 0 ? 'slow' : 'quick')
+    const lines = Array.from({ length: 3000 }, (_, row) => `parcel ${row} was ${tone(row)},${'x'.repeat(700)},${tone(row + (row >> 11))}\n`)
+    writeFileSync(at('notes.csv'), `note,padding,speed\n${lines.join('')}`)
+    const command = [process.execPath, join(dist, 'cli', 'main.js'), ...fit.with(4, at('notes.csv'))]
+    await onHost(0, ...command, '--out', at('near'))
+    await onHost(0, ...command, '--fabric', 'mpi', '--hosts', hosts.addresses.join(','), ...hosts.flags, '--out', at('far'))
+    for (const name of ['model.safetensors', 'background.json'])
+      expect(readFileSync(at('far', name)).equals(readFileSync(at('near', name))), name).toBe(true)
+  })
+
   it.each(['ar-pfp', 'boost-mr-grid'])('gets the splits of %s from the driver', async (system) => {
     const run = ['run', '--system', system, '--rows', '3000', '--workers', '2', '--force']
     if (system !== 'ar-pfp') run.push('--workload', 'boosting/waveform', '--steps', '5')

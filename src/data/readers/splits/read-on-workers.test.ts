@@ -24,6 +24,7 @@ import { rootOf } from '../../splits/holders.ts'
 import type { KeptRecipe } from '../../splits/kept-split.ts'
 import { plainRows } from '../../splits/plain-rows.ts'
 import { thisWorker } from '../../splits/this-worker.ts'
+import { fingerprintOf } from '../../fingerprint.ts'
 
 const root = relative('.', tempFolder('on-workers'))
 afterEach(() => vi.unstubAllEnvs())
@@ -219,6 +220,14 @@ it('prepares kept texts like categories, also on a worker that cannot reach thei
   for (const split of splits) split.place = { worker: 0, filed: undefined }
   const askNow = ({ index, part, start, end }: RowsQuestion) => thisWorker.store.reader(files[index], part)!(start, end)
   expect(plainRows(lazyTensor(await new RecipeFollower({ askNow }).follow(recipe, range)), range)).toEqual(expected)
+})
+
+it('notices a changed letter in a kept text', async () => {
+  const fingerprintWith = async (last: string): Promise<string> =>
+    fingerprintOf(await withoutIds(write('csv', { remark: (row) => (row < numRows - 1 ? remark(row) : last), y: targets['rising'] })))
+  const first = await fingerprintWith('a')
+  expect(await fingerprintWith('a')).toBe(first)
+  expect(await fingerprintWith('b')).not.toBe(first)
 })
 
 it('skips whole splits, and stops inside one', async () => {
