@@ -155,7 +155,7 @@ it.each([
   expect(whole.importances).toHaveLength(2)
   expect(readFileSync('report.html', 'utf8')).toContain('Time of each stage')
   useSplits()
-  expect(await evaluate('--workers', '2')).toEqual(whole)
+  expect(await evaluate('--workers', '2', '--fabric', args[1] === 'rows.csv' ? 'mpi' : 'threads')).toEqual(whole)
 })
 
 it('loses and repeats no row if an MPI process is killed', slow, async () => {
@@ -172,4 +172,19 @@ it('loses and repeats no row if an MPI process is killed', slow, async () => {
   const streams = { stdout: { write }, stderr: { write() {} }, endNow: () => expect.unreachable() }
   expect(await runCli([...args, '--fabric', 'mpi', '--workers', '2'], streams)).toBe(0)
   expect(printed).toBe(whole.stdout)
+})
+
+it('writes the same parts if an MPI process is killed', slow, async () => {
+  using _ = useOwnProcesses()
+  useSplits()
+  const args = [...new Array<string>(12).fill('rows.csv'), '--keep', 'id', '--workers', '2']
+  await predict(...args, '-o', 'unbroken/')
+  const others = new Set(descendantsOf(process.pid).map(({ pid }) => pid))
+  const running = predict(...args, '-o', 'broken/', '--fabric', 'mpi')
+  // Unfinished parts are in a subfolder.
+  const hasPart = () => existsSync('broken') && /\/[0-9a-f-]{36}/.test(String(readdirSync('broken', { recursive: true })))
+  await vi.waitUntil(hasPart, { interval: 1, timeout: 60_000 })
+  kill(descendantsOf(process.pid).findLast((each) => isWorker(each) && !others.has(each.pid))!)
+  expect((await running).exitCode).toBe(0)
+  expect(filesIn('broken')).toEqual(filesIn('unbroken'))
 })
