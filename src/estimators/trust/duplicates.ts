@@ -9,6 +9,7 @@ import { formatShare } from '../../base/text/format.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
 import { upTo } from '../../base/up-to.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
+import { hashOfText } from '../../data/readers/splits/unique-texts.ts'
 
 /** The held-out rows are sampled, and compared with the first training rows up to this number of values. */
 const [sampledRows, mostValues] = [1000, 2 ** 24]
@@ -36,6 +37,17 @@ function hashOf({ features, target }: Dataset, row: number, columns: readonly nu
 
 const hashes = (data: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array =>
   new Int32Array(data.rows).map((_, row) => hashOf(data, row, columns, orders))
+
+/** Each sample and block has its own codes for free text, so those are replaced by 24 bits of a hash, which float32 can store. */
+function comparable(rows: Dataset): Dataset {
+  const { declared, categories, features } = rows
+  if (!declared?.includes('free text')) return rows
+  const values = features.values.map((value, at) => {
+    const column = at % declared.length
+    return declared[column] === 'free text' && value >= 0 ? hashOfText(categories![column]![value]) % 2 ** 24 : value
+  })
+  return changeDataset(rows, { features: { ...features, values } as Dataset['features'] })
+}
 
 /** The counts of several tables can be added. */
 export interface Copies {
@@ -77,7 +89,8 @@ export const findCopies: SplitTask<Wanted, Uint8Array> = {
     for (const hash of heads) mayMatch[hash >>> 14] = 1
     return ({ rows }) => {
       const unseen = new Set(wanted)
-      for (const { block } of datasetBlocks(rows)) {
+      for (const each of datasetBlocks(rows)) {
+        const block = comparable(each.block)
         const own = headHashes(block, columns)
         for (let row = 0; row < own.length; row++) if (mayMatch[own[row] >>> 14]) unseen.delete(hashOf(block, row, columns))
       }
@@ -90,7 +103,7 @@ export const findCopies: SplitTask<Wanted, Uint8Array> = {
 
 /** @param columns - The positions of the features to compare */
 export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
-  const some = evenSample(rowsAtHand(test), sampledRows)
+  const some = comparable(evenSample(rowsAtHand(test), sampledRows))
   const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
   const realAndShuffled = (hash: typeof hashes) => Int32Array.of(...hash(some, columns), ...hash(some, columns, orders))
   const wanted = { columns, hashes: realAndShuffled(hashes), heads: realAndShuffled(headHashes) }

@@ -18,8 +18,8 @@ export interface HashSample {
 
 /** With this many hashes, the share of unique texts has a standard error of 0.4 % near {@link nearlyAll}. */
 const numHashes = 1024
-/** Free text has this many different texts for each filled row. With more repeats, the warning of duplicate rows needs common codes. */
-const freeShare = 0.95
+/** Free text has this many different texts for each filled row. With more repeats, a model gains from their categories. */
+const freeShare = 0.5
 /** Fewer texts in a split may be rare categories. */
 const fewestFree = 100
 
@@ -71,7 +71,7 @@ function countDistinct(found: HashSample, others: readonly string[]): number {
 
 export function sampleOf(texts: readonly string[]): HashSample {
   const hashes = new Float64Array(texts.length)
-  for (let at = 0; at < texts.length; at++) hashes[at] = hashOf(texts[at])
+  for (let at = 0; at < texts.length; at++) hashes[at] = hashOfText(texts[at])
   hashes.sort()
   // A text may have several codes.
   let count = 0
@@ -80,7 +80,7 @@ export function sampleOf(texts: readonly string[]): HashSample {
 }
 
 /** The hash has 52 bits, because with 32 bits, many of a billion ids would seem to repeat. */
-function hashOf(text: string): number {
+export function hashOfText(text: string): number {
   let [high, low] = [1, 2]
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
