@@ -1,4 +1,7 @@
 import { throwIfAborted } from '../../base/abort.ts'
+import { compileOnlyHotCode } from '../../base/v8-flags.ts'
+import { workersOfRows } from '../../data/splits/holders.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 import { EarlyRefit } from './early-refit.ts'
 import { FitFolder } from './fit-folder.ts'
 import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
@@ -46,6 +49,8 @@ export async function inStages<Candidate, Judged, Model extends { save(path: str
 export async function runStages(place: RowPlace, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const { estimator, split, test, weight, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
   const { table, task } = place
+  // The driver of such a table runs much code, but each part only briefly.
+  using _tuned = usesMpi(options.fabric) && workersOfRows(table) ? compileOnlyHotCode() : undefined
   const clock = listener.clock ?? new StageClock('hold out')
   clock.enter('hold out')
   const dir = out ?? resume
