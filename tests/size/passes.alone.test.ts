@@ -129,7 +129,7 @@ it('uses no more workers of the table than a fit allows', async () => {
   async function numBusy(work: () => unknown): Promise<number> {
     using send = vi.spyOn(MessagePort.prototype, 'postMessage')
     await work()
-    return new Set(send.mock.contexts.filter((_, at) => send.mock.calls[at]![0]?.type === 'item')).size
+    return new Set(send.mock.contexts.filter((_, at) => send.mock.calls[at]![0]?.type === 'items')).size
   }
   const model = new Pipeline(['auto', new Ridge()])
   expect(await numBusy(() => model.fit(table, { workers: 1 }))).toBe(1)
