@@ -1,6 +1,6 @@
 /**
  * The free texts of a large table stay in the scratch files of its splits. Their column has an empty list of categories, which says where
- * they are, and its cells number the texts of all splits. Whoever needs the texts of some rows fetches only those.
+ * they are, and its cells number the texts of all splits. A caller fetches only the texts of the rows that it needs.
  */
 import type { Dataset, DatasetParts } from '../dataset.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
