@@ -22,6 +22,14 @@ export function warn(text: string): void {
   if (trials === 0 && (scopes.size === 0 || remember(scopes, text))) process.emitWarning(text, 'TuttiWarning')
 }
 
+/** Tells the user of something that is no problem, such as a transfer. It travels like a warning, so it also arrives from other threads. */
+export function note(text: string): void {
+  warn(`note: ${text}`)
+}
+
+/** The line that a terminal shows for a warning or a note. */
+export const warningLine = (text: string): string => (text.startsWith('note: ') ? text : `warning: ${text}`)
+
 /** Like {@link warn}, unless the text is among the last 1,000 of `owner`, such as a model. */
 export function warnOnce(owner: object, text: string): void {
   // If a scope holds the text back, the owner may still say it later.

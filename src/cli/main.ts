@@ -9,7 +9,7 @@ const { guardOutput } = await import('./terminal/closed-output.ts')
 const { hasFlag, runCli } = await import('./program.ts')
 const { exitCodes } = await import('./terminal/failure.ts')
 const { Output } = await import('./terminal/output.ts')
-const { warningScope } = await import('../base/warn.ts')
+const { warningLine, warningScope } = await import('../base/warn.ts')
 
 const args = process.argv.slice(2)
 const stdout = guardOutput(args[0])
@@ -20,7 +20,7 @@ const warnings = Object.assign(new Output(stdout, process.stderr, false), { isQu
 // Node prints a warning with its process id and a hint about stack traces. It has no listener if the user has turned warnings off.
 for (const print of process.listeners('warning')) {
   process.off('warning', print)
-  process.on('warning', (warning) => (warning.name === 'TuttiWarning' ? warnings.note(`warning: ${warning.message}`) : print(warning)))
+  process.on('warning', (warning) => (warning.name === 'TuttiWarning' ? warnings.note(warningLine(warning.message)) : print(warning)))
 }
 // A command says each warning once. The script of tutti exec makes its own calls.
 if (args[0] !== 'exec') warningScope()

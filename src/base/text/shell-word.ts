@@ -1,4 +1,4 @@
-/** Quotes a text if a shell would not pass it on as one word. */
+/** Quotes a text so that `sh` reads it as one word, and expands nothing in it. */
 export function shellWord(text: string): string {
-  return /^[\p{L}\p{N}_.,:%+@/-]+$/u.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+  return /^[\w@%+:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }

@@ -178,6 +178,8 @@ const spreading = ofTrain({
   threadsPerProcess: {},
   hosts: { value: 'a:8,b:8', parse: parseHosts },
   hostsFrom: { path: { kind: 'input' }, value: 'file', parse: String },
+  ports: { value: 'first-last' },
+  kit: {},
   minWorkers: {},
   restarts: {},
   memory: { value: 'bytes', takes: 'such as 2GB; larger data is read from the disk in passes', parse: parseMemory },

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
+import { parsePorts } from '../hosts/ports.ts'
 import { fabricNames, type Launch, type LaunchOptions, type LaunchResult, usesMpi } from '../launch.ts'
 import { parseHosts, requireSlots } from '../mpi/host-list.ts'
 import { requireRuntime } from '../../base/require-runtime.ts'
@@ -31,7 +32,7 @@ const maxThreads = 128
 /** The launch options that can be checked in advance. */
 export type CheckedOptions = Pick<
   LaunchOptions<unknown>,
-  'fabric' | 'workers' | 'threadsPerProcess' | 'hosts' | 'mpirunArgs' | 'faults' | 'timeoutMs'
+  'fabric' | 'workers' | 'threadsPerProcess' | 'hosts' | 'mpirunArgs' | 'ports' | 'faults' | 'timeoutMs'
 >
 
 /** Checks options without starting anything. @throws {ConfigError} if they are invalid. */
@@ -54,7 +55,8 @@ export function checkLaunch(options: CheckedOptions): void {
       `launch: workers cannot be divided among processes — expected a multiple of threadsPerProcess ${threadsPerProcess}, got ${workers}`,
     )
   }
-  const { hosts, mpirunArgs } = options
+  const { hosts, mpirunArgs, ports } = options
+  if (ports !== undefined) parsePorts(ports)
   if (hosts !== undefined) {
     const numHosts = parseHosts(hosts).length
     const ranksPerProcess = fabric === 'mpi' ? 1 : (threadsPerProcess ?? Math.ceil(workers / numHosts))

@@ -2,6 +2,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { ranksText } from '../core/progress.ts'
+import { listenWithin } from '../hosts/ports.ts'
 import { frame, FrameReader } from '../launchers/frames.ts'
 import type { UpMessage } from '../launchers/messages.ts'
 import type { ProcessLink, Run } from '../launchers/run.ts'
@@ -46,12 +47,14 @@ export class DriverServer {
   }
 
   /** @param everywhere - Listen on all addresses, for ranks on other hosts; otherwise on the loopback only. */
-  static async open(run: Run<unknown>, everywhere: boolean, lifelines?: Lifelines): Promise<DriverServer> {
+  static async open(run: Run<unknown>, everywhere: boolean, ports: string | undefined, lifelines?: Lifelines): Promise<DriverServer> {
     const driver = new DriverServer(run, lifelines)
-    await new Promise<void>((resolve, reject) => {
-      driver.#server.once('error', reject)
-      driver.#server.listen(0, everywhere ? '0.0.0.0' : '127.0.0.1', resolve)
-    })
+    try {
+      await listenWithin(ports, (port) => driver.#server.listen(port, everywhere ? '0.0.0.0' : '127.0.0.1'))
+    } catch (error) {
+      driver.close()
+      throw error
+    }
     return driver
   }
 

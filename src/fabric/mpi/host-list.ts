@@ -16,7 +16,8 @@ export function parseHosts(hosts: readonly string[]): readonly HostEntry[] {
   if (hosts.length === 0)
     throw new ConfigError('hosts: empty list — expected names such as a:8, b:8, got none (leave it out for this machine)')
   return hosts.map((host) => {
-    const [, name, slots] = /^([^\s,:]+)(?::(\*|[1-9]\d*))?$/.exec(host) ?? []
+    // ssh would take a name that starts with a dash for an option.
+    const [, name, slots] = /^(?!-)([^\s,:]+)(?::(\*|[1-9]\d*))?$/.exec(host) ?? []
     if (name === undefined) throw new ConfigError(`hosts: not a host — expected name, name:8 or name:*, got ${JSON.stringify(host)}`)
     return { name, slots: slots === '*' ? 'all' : Number(slots ?? 1) }
   })

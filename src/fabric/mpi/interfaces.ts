@@ -1,4 +1,6 @@
+import { existsSync, readdirSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
+import { readText } from '../../base/memory/machine.ts'
 
 /** A network interface of this machine. */
 export interface Network {
@@ -23,6 +25,16 @@ export function ownNetworks(): { readonly outside: readonly Network[]; readonly 
     ),
   )
   return { outside: all.filter(({ name }) => !bridge.test(name)), bridges: all.filter(({ name }) => bridge.test(name)) }
+}
+
+/**
+ * The names of the interfaces that lead to no other host: container bridges, and links without a carrier. Node does not list the latter,
+ * but Open MPI uses them.
+ */
+export function deadEnds(): string[] {
+  const folder = '/sys/class/net'
+  const unplugged = (existsSync(folder) ? readdirSync(folder) : []).filter((name) => readText(`${folder}/${name}/carrier`)?.trim() === '0')
+  return [...new Set([...ownNetworks().bridges.map(({ name }) => name), ...unplugged])]
 }
 
 /** `10.0.0.7/24` → `10.0.0.0/24`. */

@@ -1,16 +1,21 @@
 import { randomBytes } from 'node:crypto'
 import { serialize } from 'node:v8'
-import { ConfigError, TransportError } from '../../base/errors.ts'
+import { ConfigError, errorToJSON, TransportError } from '../../base/errors.ts'
 import { giveBackMemory, machineMemory, requireMemory } from '../../base/memory/machine.ts'
 import { givenEnvironment } from '../../base/memory/native-environment.ts'
 import { upTo } from '../../base/up-to.ts'
+import { accessOf, startsDaemons, usesSlurm } from '../hosts/host-access.ts'
+import { HostCheck, type HostReport } from '../hosts/host-check.ts'
+import { errorOfHosts } from '../hosts/host-problem.ts'
+import { agentVariables, plainName, withoutAgent } from '../hosts/launch-agent.ts'
+import { portVariables } from '../hosts/ports.ts'
+import { forgetHosts, readyHosts } from '../hosts/ready-hosts.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
 import { Run } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { mpirunVersion } from '../requirements.ts'
 import { within } from '../within.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
-import { HostCheck } from './host-check.ts'
 import { leavesThisHost, numberOfHosts, processHosts } from './host-list.ts'
 import { jobFrame, type JobPlace } from './job-frame.ts'
 import { daemonMark } from './leftovers.ts'
@@ -21,7 +26,7 @@ import { namedHosts } from './named-hosts.ts'
 import { residentWorld } from './resident.ts'
 import { type RestingWorld, restWorld, sharesWorlds, wakeWorld } from './resting-worlds.ts'
 
-/** If processes have not connected after this time, in ms, their hosts are checked. */
+/** If processes have not connected after this time, in ms, their hosts are checked again. */
 const lateMs = 10_000
 /** A process or link that is silent for this long is lost, in ms. The limit is longer if the loss ends the run. */
 const silenceMs = { survived: 5000, fatal: 30_000 } as const
@@ -45,6 +50,7 @@ interface World extends RestingWorld {
   readonly hostNames: readonly string[]
   readonly mpirun: Mpirun
   readonly check: HostCheck | undefined
+  readonly usesSlurm: boolean
   readonly lifelines: Lifelines
   /** The processes that have ended before all had connected, with their exit codes if known. */
   readonly exits: ReadonlyMap<number, number | undefined>
@@ -63,10 +69,12 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   const version = await mpirunVersion()
 
   const run = new Run<Result>(options, options.workers, numProcesses)
+  const report = await checkFirst(run, options)
+  if (run.error !== undefined) return run.result()
   const stays = mayShare(options)
   const woken = stays ? (wakeWorld(settingsOf(options, ranksPerProcess)) as World | undefined) : undefined
   woken?.serve(run)
-  const world = woken ?? (await startWorld(run, options, { version, ranksPerProcess, stays }))
+  const world = woken ?? (await startWorld(run, options, { version, ranksPerProcess, stays, report }))
   const { mpirun, lifelines, server, check, place } = world
   const late = setTimeout(() => void failByHosts(world), lateMs)
   const forget = listenToSignals(options, run)
@@ -88,13 +96,27 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
     forget()
     options.stopAtOnce?.removeEventListener('abort', giveUp)
     clearTimeout(late)
-    await check?.end()
+    await check?.close()
   }
   const { loss } = result
   if (loss === undefined) return result
   const at = loss.at - (lifelines.all.some(({ isSilent }) => isSilent) ? silenceOf(options) : 0)
-  const found = await lostHosts(loss.ranks, lifelines.all, world.hostNames, result.error?.details['host'])
+  const found = await lostHosts(loss.ranks, lifelines.all, world.hostNames, result.error?.details['host'], report?.hosts)
   return { ...result, loss: { ...loss, at, ...found } }
+}
+
+/** Makes the hosts ready, or fails the run. @returns undefined unless tutti logs in to other hosts */
+async function checkFirst(run: Run<unknown>, options: LaunchOptions<unknown>): Promise<HostReport | undefined> {
+  const names = namedHosts(options.hosts, options.mpirunArgs ?? [])
+  if (names.length === 0 || !startsDaemons(options)) return undefined
+  const signal = AbortSignal.any([options.signal, options.stopAtOnce].filter((each) => each !== undefined))
+  try {
+    const report = await readyHosts(names, accessOf(options), signal)
+    return report?.hosts.some(({ survey }) => survey) ? report : undefined
+  } catch (error) {
+    run.fail(signal.aborted ? { code: 'ABORT', message: 'the run was stopped before its start', details: {} } : errorToJSON(error))
+    return undefined
+  }
 }
 
 /** Whether a run may use the processes of an earlier one, and leave them to the next. */
@@ -105,7 +127,15 @@ function mayShare({ keepThreads, hosts, mpirunArgs = [], faults = [] }: LaunchOp
 
 /** Everything that processes on this machine get at their start, and not with each job. */
 function settingsOf(options: LaunchOptions<unknown>, ranksPerProcess: number): string {
-  return JSON.stringify([options.workers, ranksPerProcess, options.module, silenceOf(options), process.cwd(), givenEnvironment()])
+  return JSON.stringify([
+    options.workers,
+    ranksPerProcess,
+    options.module,
+    options.ports,
+    silenceOf(options),
+    process.cwd(),
+    givenEnvironment(),
+  ])
 }
 
 function silenceOf({ survives }: LaunchOptions<unknown>): number {
@@ -116,9 +146,9 @@ function silenceOf({ survives }: LaunchOptions<unknown>): number {
 async function startWorld(
   firstRun: Run<unknown>,
   options: LaunchOptions<unknown>,
-  { version, ranksPerProcess, stays }: { version: string; ranksPerProcess: number; stays: boolean },
+  { version, ranksPerProcess, stays, report }: { version: string; ranksPerProcess: number; stays: boolean; report: HostReport | undefined },
 ): Promise<World> {
-  const { hosts, mpirunArgs = [] } = options
+  const { hosts, ports, mpirunArgs = [] } = options
   const numProcesses = options.workers / ranksPerProcess
   const everywhere = leavesThisHost(hosts, mpirunArgs)
   if (!everywhere) requireMemory(numProcesses * processBytes, `${numProcesses} processes`, machineMemory(), fewerProcesses)
@@ -130,27 +160,31 @@ async function startWorld(
   }
   const silentMs = silenceOf(options)
   const lifelines = new Lifelines(firstRun, silentMs, onExit)
-  const server = await DriverServer.open(firstRun, everywhere, lifelines)
-  const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(everywhere) }
+  const server = await DriverServer.open(firstRun, everywhere, ports, lifelines)
+  const addresses = [...new Set([...(report?.network.driverAddresses ?? []), ...ownAddresses(everywhere)])]
+  const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses }
   const mark = randomBytes(8).toString('hex')
   const hostNames = namedHosts(hosts, mpirunArgs)
-  const check = hostNames.length === 0 ? undefined : new HostCheck({ names: hostNames, mpirunArgs, mark })
+  const check = hostNames.length === 0 ? undefined : new HostCheck(hostNames, { ...accessOf(options), mark })
+  const slots = options.fabric === 'hybrid' && hosts ? processHosts(hosts, numProcesses, ranksPerProcess) : hosts
   const mpirun = new Mpirun({
     version,
     numProcesses,
     threadsPerProcess: ranksPerProcess,
-    hosts: options.fabric === 'hybrid' && hosts ? processHosts(hosts, numProcesses, ranksPerProcess) : hosts,
+    hosts: report ? slots?.map((host) => host.replace(/^[^:]+/, plainName)) : slots,
     moduleUrl: options.module.href,
-    lifeline: { ...place, silentMs, watchesLinks: everywhere && options.survives === true, stays },
+    lifeline: { ...place, ports, silentMs, watchesLinks: everywhere && options.survives === true, stays },
     onExit,
     onBrokenLink: () => void failByLink(world),
     hasStarted: () => server.connected > 0,
-    extraArgs: check ? [...mpirunArgs, '--mca', daemonMark, mark] : mpirunArgs,
+    extraArgs: [...(report ? withoutAgent(mpirunArgs) : mpirunArgs), ...(check ? ['--mca', daemonMark, mark] : [])],
+    variables: { ...portVariables(ports), ...(report && agentVariables(report, options, version)) },
   })
   let hasMpirun = true
   const world: World = {
     ...{ mpirun, server, lifelines, place, hostNames, check, exits },
     run: firstRun,
+    usesSlurm: usesSlurm(options),
     settings: stays ? settingsOf(options, ranksPerProcess) : '',
     isAlive: () => hasMpirun && lifelines.all.every(({ socket }) => socket.writable),
     serve(run) {
@@ -204,15 +238,18 @@ async function failByLink({ run, mpirun }: World): Promise<void> {
 }
 
 /** Fails a run that has not started if the host check finds a problem. */
-async function failByHosts({ run, check, lifelines }: World): Promise<void> {
+async function failByHosts({ run, check, lifelines, usesSlurm }: World): Promise<void> {
   if (run.unattached.length === 0 || run.error !== undefined) return
-  const problem = await check?.problem()
+  forgetHosts()
+  const report = await check?.report().catch(() => undefined)
+  // Slurm may also be too busy to start another program.
+  const problems = report?.problems.filter(({ stage }) => !(usesSlurm && stage === 'login')) ?? []
   // The run may have started meanwhile, over a different network.
-  if (problem === undefined || run.unattached.length === 0) return
+  if (problems.length === 0 || run.unattached.length === 0) return
   // mpirun starts the first process only when it has reached all hosts.
-  const host = lifelines.all.length > 0 ? /^hosts: (\S+) cannot be reached/.exec(problem)?.[1] : undefined
-  if (host === undefined) run.fail(new TransportError(problem).toJSON())
-  else run.failByLoss(new TransportError(problem, { host }).toJSON(), [])
+  const lost = lifelines.all.length > 0 ? problems.find(({ stage }) => stage === 'login') : undefined
+  if (lost === undefined) run.fail(errorOfHosts(problems).toJSON())
+  else run.failByLoss(new TransportError(lost.message, { host: lost.host }).toJSON(), [])
 }
 
 /** Fails a run in which mpirun or a process has ended during the start. A killed process or daemon is a loss, but an error is not. */

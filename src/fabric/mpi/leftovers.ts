@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -29,8 +29,7 @@ export function segmentsOf(maps: string): ReadonlySet<string> {
 export function removeSegments(known: Iterable<string> = segmentsOf('/proc/self/maps')): void {
   const jobOf = (path: string): string => path.replace(/\.\d+$/, '')
   const jobs = new Set(Array.from(known, jobOf))
-  for (const name of jobs.size === 0 ? [] : readdirSync('/dev/shm'))
-    if (jobs.has(jobOf(`/dev/shm/${name}`))) rmSync(`/dev/shm/${name}`, { force: true })
+  for (const name of jobs.size === 0 ? [] : readdirSync('/dev/shm')) if (jobs.has(jobOf(`/dev/shm/${name}`))) remove(`/dev/shm/${name}`)
 }
 
 /**
@@ -56,11 +55,16 @@ export function endSession(session: number, sparesWorkers = false): void {
   removeSegments([...known, ...segmentsOf('/proc/self/maps')])
   const left: string[] = []
   // Open MPI 5 has a folder for each mpirun, Open MPI 4 one for each host and user with a folder for each mpirun.
-  for (const name of readdirSync(tmpdir())) {
+  for (const name of ifAlive(() => readdirSync(tmpdir())) ?? []) {
     if (name === `ompi.${session}`) left.push(join(tmpdir(), name))
     else if (name.startsWith('ompi.')) left.push(join(tmpdir(), name, `pid.${session}`))
   }
-  for (const path of left) rmSync(path, { recursive: true, force: true })
+  for (const path of left) remove(path)
+}
+
+/** Cleaning must never throw, and the folders of other accounts have similar names. */
+function remove(path: string): void {
+  ifAlive(() => lstatSync(path).uid === process.getuid?.() && rmSync(path, { recursive: true, force: true }))
 }
 
 /**
@@ -76,7 +80,7 @@ export function endDaemon(isDriverLost: boolean): void {
   if (process.env['SLURM_STEP_ID'] !== undefined || (name !== undefined && !isOurs)) return
   // The folder goes first, because a process inside `MPI_Init` ends with its daemon.
   const folder = process.env['PMIX_SERVER_TMPDIR'] ?? ''
-  if (sessionFolder.test(folder)) ifAlive(() => rmSync(folder, { recursive: true, force: true }))
+  if (sessionFolder.test(folder)) remove(folder)
   // This also ends the shells. The system then sends SIGHUP to a worker that is frozen.
   ifAlive(() => endSession(daemon, true))
 }

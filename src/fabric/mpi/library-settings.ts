@@ -1,6 +1,7 @@
 import { koffi } from '../../base/memory/koffi.ts'
 import { tellNativeCode } from '../../base/memory/native-environment.ts'
-import { ownNetworks } from './interfaces.ts'
+import { mpiParameter } from '../hosts/host-access.ts'
+import { deadEnds } from './interfaces.ts'
 
 /**
  * Sets environment variables that Open MPI and its libraries read when they are loaded and initialised. The user's settings take priority.
@@ -29,11 +30,11 @@ const bothDirections = {
   OMPI_MCA_btl_tcp_flags: 'send,inplace,need-ack,need-csum,hetero-rdma',
 }
 
-/** Open MPI rejects an include list together with an exclude list. The first two entries are its own default. */
+/** Open MPI rejects an include list together with an exclude list. By default, it excludes the loopback and `sppp`. */
 function withoutBridges(): { OMPI_MCA_btl_tcp_if_exclude?: string } {
-  const { bridges } = ownNetworks()
-  if (bridges.length === 0 || process.env['OMPI_MCA_btl_tcp_if_include'] !== undefined) return {}
-  return { OMPI_MCA_btl_tcp_if_exclude: ['127.0.0.1/8', 'sppp', ...bridges.map(({ name }) => name)].join(',') }
+  const names = deadEnds()
+  if (names.length === 0 || mpiParameter({}, 'btl_tcp_if_include') !== undefined) return {}
+  return { OMPI_MCA_btl_tcp_if_exclude: [mpiParameter({}, 'btl_tcp_if_exclude') ?? '127.0.0.1/8,sppp', ...names].join(',') }
 }
 
 /** Reads zero bytes from this process itself, which fails only if a system call filter denies it. */

@@ -1,8 +1,8 @@
 /** The thread that keeps the lifeline of an MPI process (lifelines.ts). It does nothing else, so it responds while the others are busy. */
 import { createSocket } from 'node:dgram'
-import { once } from 'node:events'
 import { hostname } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
+import { listenWithin } from '../hosts/ports.ts'
 import { frame, FrameReader } from '../launchers/frames.ts'
 import { beatMs, watchSilence } from '../launchers/silence.ts'
 import { whileWriting } from '../launchers/while-writing.ts'
@@ -22,8 +22,8 @@ parentPort?.on('message', () => {
   hasState = true
 })
 
-const udp = spec.watchesLinks && process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0' ? createSocket('udp4').bind() : undefined
-if (udp !== undefined) await once(udp, 'listening')
+const udp = spec.watchesLinks && process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0' ? createSocket('udp4') : undefined
+if (udp !== undefined) await listenWithin(spec.ports, (port) => udp.bind(port))
 /** Tells the datagrams of this run from those of an earlier one. */
 const mark = token.slice(0, 8)
 udp?.on('error', () => {})

@@ -16,6 +16,8 @@ import type { JobPlace } from './job-frame.ts'
 export interface LifelineSpec extends JobPlace {
   readonly silentMs: number
   readonly watchesLinks: boolean
+  /** The range for the port that receives heartbeats. */
+  readonly ports: string | undefined
   /** After a successful run, the process waits for another job (resting-worlds.ts). */
   readonly stays: boolean
 }

@@ -1,5 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { hostname } from 'node:os'
+import type { CheckedHost } from '../hosts/host-check.ts'
+import { plainName } from '../hosts/launch-agent.ts'
 import { within } from '../within.ts'
 import type { Lifeline } from './lifelines.ts'
 
@@ -7,10 +9,18 @@ import type { Lifeline } from './lifelines.ts'
 const lookupMs = 500
 
 /** Finds the hosts of lost ranks among `names`, the hosts as the user named them. @param reported - A host that mpirun has lost */
-export async function lostHosts(ranks: readonly number[], lines: readonly Lifeline[], names: readonly string[], reported: unknown) {
+export async function lostHosts(
+  ranks: readonly number[],
+  lines: readonly Lifeline[],
+  names: readonly string[],
+  reported: unknown,
+  checked: readonly CheckedHost[] = [],
+) {
   const bare = names.map((name) => name.replace(/^.*@/, ''))
   const resolved = await Promise.all(bare.map((name) => within(lookupMs, lookup(name, 4)).catch(() => undefined)))
   const known = ({ own, host }: Lifeline): string | undefined =>
+    checked.find(({ hostname, networks }) => hostname === host && String(networks.map(({ address }) => address)) === String(own.addresses))
+      ?.name ??
     names.find((_, at) => own.addresses.includes(resolved[at]?.address ?? '')) ??
     names.find((_, at) => bare[at]?.split('.')[0] === host.split('.')[0]) ??
     names.find((_, at) => resolved[at]?.address.startsWith('127.') && host === hostname())
@@ -23,7 +33,7 @@ export async function lostHosts(ranks: readonly number[], lines: readonly Lifeli
   const lost = lines.filter((line) => line.host === reported || line.ranks.some((rank) => ranks.includes(rank)))
   const hostsOf = (some: readonly Lifeline[]): string[] => [...new Set(some.flatMap((line) => nameOf(line) ?? []))]
   return {
-    hosts: lost.length > 0 ? hostsOf(lost) : names.filter((name) => name === reported),
+    hosts: lost.length > 0 ? hostsOf(lost) : names.filter((name) => [name, plainName(name)].includes(reported as string)),
     silentHosts: hostsOf(lost.filter(({ isSilent }) => isSilent)),
   }
 }

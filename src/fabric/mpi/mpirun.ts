@@ -10,6 +10,8 @@ import { exitReport, shellScript } from './shield.ts'
 export interface MpirunOptions extends MpirunFlags {
   readonly moduleUrl: string
   readonly extraArgs: readonly string[]
+  /** Changes to the environment of mpirun. */
+  readonly variables?: NodeJS.ProcessEnv
   /** Whether a process has connected (default: yes). Output is held back until then, because it may belong to a start-up error. */
   readonly hasStarted?: () => boolean
   readonly lifeline?: LifelineSpec
@@ -21,7 +23,9 @@ export interface MpirunOptions extends MpirunFlags {
 
 function spawnMpirun(options: MpirunOptions): ChildProcess {
   const entry = fileURLToPath(new URL('./process-entry.js', import.meta.url))
-  const { extraArgs, moduleUrl, lifeline } = options
+  const { extraArgs, moduleUrl, lifeline, variables } = options
+  // A host with a kit has the package in another folder.
+  const module = moduleUrl.replace(new URL('../../../', import.meta.url).href, './')
   // Task workers stay during a training, and Slurm would let the second mpirun wait for their resources.
   const overlap = process.env['SLURM_JOB_ID'] === undefined ? {} : { SLURM_OVERLAP: '1' }
   const env = {
@@ -40,7 +44,10 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   // A daemon without workers has no lifeline. If it is cut off, keepalive ends it, after the silence limit.
   if (lifeline !== undefined) set('oob_tcp_keepalive_time', lifeline.silentMs / 1000)
   if (lifeline?.watchesLinks) set('oob_tcp_keepalive_intvl', 1)
-  return spawn('mpirun', [...flags, '/bin/sh', '-c', shellScript, 'sh', '--module', moduleUrl], { env, detached: true })
+  return spawn('mpirun', [...flags, '/bin/sh', '-c', shellScript, 'sh', '--module', module], {
+    env: { ...env, ...variables },
+    detached: true,
+  })
 }
 
 /** Options of mpirun that control the placement of processes. */
@@ -55,9 +62,12 @@ function placed({ hosts, threadsPerProcess, extraArgs }: MpirunOptions): string[
   return ['--map-by', 'node', '--rank-by', 'slot']
 }
 
+/** The job has the address of a broker if the workers need it. */
+const secret = /^TUTTI_AMQP_URL$|_(TOKEN|SECRET|PASSWORD|KEY)(_|$)/
+
 /** Passes the variables that locate datasets to all hosts, because a remote shell starts with a new environment. Variables that the user exports stay. */
 function exported(env: NodeJS.ProcessEnv, extraArgs: readonly string[]): string[] {
-  const names = Object.keys(env).filter((name) => /^(TUTTI_\w+|XDG_CACHE_HOME)$/.test(name))
+  const names = Object.keys(env).filter((name) => /^(TUTTI_\w+|XDG_CACHE_HOME)$/.test(name) && !secret.test(name))
   return names.filter((name) => !extraArgs.some((arg) => arg.split('=')[0] === name)).flatMap((name) => ['-x', name])
 }
 

@@ -23,10 +23,9 @@ export function namedSlots(
   workers: number,
   env: NodeJS.ProcessEnv = process.env,
 ): readonly HostEntry[] {
-  const argumentsOf = (option: RegExp): string[] => mpirunArgs.filter((_, at) => option.test(mpirunArgs[at - 1] ?? ''))
   try {
-    const list = hosts ?? argumentsOf(hostOption)
-    const file = argumentsOf(fileOption)[0] ?? env['OMPI_MCA_orte_default_hostfile']
+    const list = hosts ?? valuesOf(hostOption, mpirunArgs)
+    const file = hostfileOf(mpirunArgs, env)
     const allocated = (): string => (file ? readFileSync(file, 'utf8') : expandNodes(env['SLURM_JOB_NODELIST'] ?? '').join())
     const entries = list.length > 0 ? parseHostfile(list.join()) : parseHostfile(allocated(), 'all')
     return entries.map(({ name, slots }) => ({ name, slots: slots === 'all' ? Math.ceil(workers / entries.length) : slots }))
@@ -35,6 +34,13 @@ export function namedSlots(
     return []
   }
 }
+
+/** The file from which mpirun reads its hosts. */
+export function hostfileOf(mpirunArgs: readonly string[], env: NodeJS.ProcessEnv = process.env): string | undefined {
+  return valuesOf(fileOption, mpirunArgs)[0] ?? env['OMPI_MCA_orte_default_hostfile']
+}
+
+const valuesOf = (option: RegExp, args: readonly string[]): string[] => args.filter((_, at) => option.test(args[at - 1] ?? ''))
 
 /** Removes the options that name hosts, because mpirun would start a daemon on each of them. */
 export function withoutHosts(mpirunArgs: readonly string[]): string[] {

@@ -1,6 +1,6 @@
 /**
- * The entry point of every process that mpirun starts: `node process-entry.js --module <file URL>`. The first process gets the job over
- * its lifeline and broadcasts it. The rank module is taken from the command line only.
+ * The entry point of every process that mpirun starts: `node process-entry.js --module <URL>`. The first process gets the job over its
+ * lifeline and broadcasts it. The rank module is taken from the command line only, and its URL may be relative to the package.
  */
 import { deserialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
@@ -18,12 +18,13 @@ import { shieldProcess, suspendAborts } from './shield.ts'
 const forwardMs = 500
 
 const at = process.argv.indexOf('--module')
-const moduleUrl = process.argv[at + 1]
-if (at < 0 || moduleUrl === undefined) {
+const named = process.argv[at + 1]
+if (at < 0 || named === undefined) {
   process.stderr.write('tutti: process-entry: no rank module — expected --module URL (this file is started by the package itself)\n')
   process.exit(2)
 }
 
+const moduleUrl = new URL(named, new URL('../../../', import.meta.url)).href
 const workerData = JSON.parse(process.env['TUTTI_MPI_LIFELINE'] ?? '') as LifelineSpec
 // The variable contains the token, so programs that a worker starts must not inherit it.
 delete process.env['TUTTI_MPI_LIFELINE']

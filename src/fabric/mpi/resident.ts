@@ -102,7 +102,7 @@ export class ResidentWorld {
       )
     }
     const run = new Run<Result>(options, options.workers, numProcesses)
-    const server = await DriverServer.open(run, true)
+    const server = await DriverServer.open(run, true, options.ports)
     const job = jobFrame(options, { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(true) })
     const forget = listenToSignals(options, run)
     try {

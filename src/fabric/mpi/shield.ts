@@ -9,6 +9,7 @@ import { tellNativeCode } from '../../base/memory/native-environment.ts'
 /** The script of the shell. It hides the shell's own "Killed", and reports the exit code, because Open MPI 5 does not. */
 export const shellScript = [
   'export TUTTI_MPI_DAEMON=$PPID',
+  '[ -z "$TUTTI_KIT" ] || . "$TUTTI_KIT/enter"',
   'exec 3>&2 2>/dev/null',
   '(exec "$TUTTI_MPI_NODE" "$TUTTI_MPI_ENTRY" "$@" 2>&3 3>&-) && exit',
   'echo "tutti-exit $OMPI_COMM_WORLD_RANK $?" >&3',

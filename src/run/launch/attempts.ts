@@ -8,6 +8,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Job } from '../../engine/job/job.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
 import type { LaunchOptions } from '../../fabric/launch.ts'
 import { sharesWorlds } from '../../fabric/mpi/resting-worlds.ts'
 import { bundledFault } from '../../base/bundled.ts'
@@ -124,7 +125,7 @@ export class Attempts<Plan extends JobPlan> {
     const { spec, options, planner, recorder } = this.#parts
     const { job, described } = this.plan
     const { fabric, workers, threadsPerProcess, hosts, isLocal } = described.spread
-    const { mpirunArgs, timeoutMs, network: shape } = { ...spec, ...planner.placement }
+    const { timeoutMs, network: shape } = spec
     const restarts = this.#restarts
     const stop = new AbortController()
     let watching: Disposable | undefined
@@ -140,7 +141,8 @@ export class Attempts<Plan extends JobPlan> {
     const warmUp = this.#wasBroken ? undefined : options.warmUp
     const launch: LaunchOptions<Job> = {
       ...{ fabric: fabric === 'sites' ? 'mpi' : fabric, workers, threadsPerProcess, module, job },
-      ...present({ mpirunArgs, timeoutMs, shape, hosts: hosts.length > 0 ? hosts : undefined }),
+      ...accessOf({ ...spec, ...planner.placement }),
+      ...present({ timeoutMs, shape, hosts: hosts.length > 0 ? hosts : undefined }),
       ...(spec.faults && { faults: restarts.faults.filter(({ rank }) => rank < workers) }),
       ...(job.kind === 'roles' && present({ mayLose: job.mayLose, replaces: job.replaces })),
       survives: restarts.areOn,

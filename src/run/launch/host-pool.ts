@@ -7,7 +7,8 @@ import { present } from '../../base/present.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { counted, formatSeconds } from '../../base/text/format.ts'
 import { warn } from '../../base/warn.ts'
-import { HostCheck } from '../../fabric/mpi/host-check.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
+import { pingHost } from '../../fabric/hosts/ready-hosts.ts'
 import type { HostEntry } from '../../fabric/mpi/host-list.ts'
 import { namedSlots, withoutHosts } from '../../fabric/mpi/named-hosts.ts'
 import type { RunEvent } from '../options/events.ts'
@@ -246,14 +247,13 @@ export class HostPool implements Disposable {
     if (host.isProbing) return
     host.isProbing = true
     const started = performance.now()
-    const [{ mpirunArgs = [] }, { signal }] = [this.#spec, this.#closed]
-    let answer = await HostCheck.ping(host.name, mpirunArgs, signal)
+    const [access, { signal }] = [accessOf(this.#spec), this.#closed]
+    let answer = await pingHost(host.name, [], access, signal)
     if (host.wasSilent && 'cores' in answer) {
       // The cut may be between this host and another one, although both reach the driver.
-      const names = this.#listed.filter((other) => other === host || !other.problem).map(({ name }) => name)
-      const problem = await HostCheck.blocked(names, mpirunArgs, signal)
-      if (problem === undefined) host.wasSilent = false
-      else answer = { problem }
+      const others = this.#listed.filter(({ problem }) => !problem).map(({ name }) => name)
+      answer = await pingHost(host.name, others, access, signal)
+      host.wasSilent = 'problem' in answer
     }
     host.isProbing = false
     if ('problem' in answer) {

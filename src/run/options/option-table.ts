@@ -30,6 +30,8 @@ export const spreadOptions = {
     kind: 'wholeNumber',
   },
   mpirunArgs: { doc: 'Extra arguments for mpirun', kind: 'array' },
+  ports: { doc: 'The ports that a firewall leaves open between the hosts, such as `50000-50100`', default: 'all', kind: 'text' },
+  kit: { doc: 'Send Node, tutti, Open MPI and oneDNN to hosts that lack them', default: true, kind: 'flag' },
   memory: { doc: 'Maximum memory of the run on each host', default: 'the free memory' },
   passes: { doc: 'Read the rows from the disk in passes, even if they fit into memory', default: false, kind: 'flag' },
   reproducible: { doc: 'Make repeated runs identical to the last bit', default: false, kind: 'flag' },

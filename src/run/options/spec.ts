@@ -45,6 +45,10 @@ export interface SpreadOptions {
   readonly restarts?: WholeNumber
   /** Extra arguments for mpirun. */
   readonly mpirunArgs?: readonly string[]
+  /** The ports that a firewall leaves open between the hosts, such as `50000-50100`. @default all */
+  readonly ports?: string
+  /** Send Node, tutti, Open MPI and oneDNN to hosts that lack them. @default true */
+  readonly kit?: boolean
   /**
    * Maximum memory of the run on each host. Give bytes, or a string such as `'2GB'`. Rows that do not fit are read from the disk in passes.
    * @default the free memory

@@ -1,5 +1,3 @@
-import { accessSync, constants } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import { spawnSync } from 'node:child_process'
 
 /** One line of `tutti doctor`. */
@@ -16,14 +14,6 @@ export const ok = (name: string, detail: string): Check => ({ name, status: 'ok'
 export const missing = (name: string, detail: string, mend: string): Check => ({ name, status: 'missing', detail, mend })
 export const problem = (name: string, detail: string, mend: string): Check => ({ name, status: 'problem', detail, mend })
 
-/** Finds the first of these programs on the PATH. */
-export function findProgram(...names: readonly string[]): string | undefined {
-  const endings = process.platform === 'win32' ? ['.exe', '.cmd', ''] : ['']
-  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '')
-  const paths = names.flatMap((name) => folders.flatMap((folder) => endings.map((ending) => join(folder, name + ending))))
-  return paths.find(isExecutable)
-}
-
 /** The standard output of a program. Undefined if it cannot be run, fails, or takes longer than ten seconds. */
 export function outputOf(command: string, args: readonly string[]): string | undefined {
   const result = spawnSync(command, args, { encoding: 'utf8', timeout: 10_000, stdio: ['ignore', 'pipe', 'pipe'] })
@@ -35,13 +25,4 @@ export function installHint(debian: string, brew?: string): string {
   if (process.platform === 'darwin') return brew === undefined ? 'not available on macOS' : `brew install ${brew}`
   if (process.platform === 'win32') return 'not available on Windows'
   return `${process.getuid?.() === 0 ? '' : 'sudo '}apt-get install ${debian}`
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return true
-  } catch {
-    return false
-  }
 }

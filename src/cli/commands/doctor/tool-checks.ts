@@ -1,4 +1,5 @@
-import { type Check, findProgram, installHint, missing, ok, outputOf } from './check.ts'
+import { findProgram } from '../../../base/files/find-program.ts'
+import { type Check, installHint, missing, ok, outputOf } from './check.ts'
 
 /** Checks the optional tools that environments, tests, benchmarks and reports use. */
 export function toolChecks(): Check[] {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { libraryNames, minorNames } from './library-names.ts'
+import { libraryNames, minorNames } from './onednn-names.ts'
 
 test('version 3 comes before 2', () => {
   const names = [...libraryNames()]
