@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
-import { slowFiles } from './tests/slow.ts'
+import { isSlowFile } from './tests/slow.ts'
 
 // Tests never use the internet: ONNX Runtime sends no telemetry, and tutti does not download missing datasets.
 process.env.ORT_DISABLE_TELEMETRY = '1'
@@ -63,9 +63,9 @@ function hasSlowMarks(file: string, seen = new Set<string>()): boolean {
 
 /** Each set leaves out the files that have none of its tests, because loading them takes minutes in all. */
 function filesLeftOut(set: string | undefined): readonly string[] {
-  if (set !== 'slow') return set === 'quick' ? slowFiles : []
+  if (set !== 'slow' && set !== 'quick') return []
   const all = ['src', 'tests'].flatMap((dir) => readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => `${dir}/${name}`))
-  return all.filter((file) => file.endsWith('.test.ts') && !slowFiles.includes(file) && !hasSlowMarks(file))
+  return all.filter((file) => file.endsWith('.test.ts') && (set === 'quick' ? isSlowFile(file) : !isSlowFile(file) && !hasSlowMarks(file)))
 }
 
 const leftOut = filesLeftOut(process.env.TUTTI_TESTS)

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { reinstallOnnxruntime } from './onnxruntime.mjs'
 import { installNodeModules, nodeModulesAreComplete } from './packages.mjs'
 import { chooseSystemPackages, installSystemPackages } from './system-packages.mjs'
-import { installTestPrograms } from './test-programs.mjs'
+import { installHostImages, installTestPrograms } from './test-programs.mjs'
 
 /**
  * Makes the clone ready to run.
@@ -22,7 +22,8 @@ export async function setUp({ needs = [], again = false } = {}) {
   // The build needs no system packages, so it does not wait for them.
   const [state] = await Promise.all([
     installAndBuild(),
-    installSystemPackages(chosen),
+    // In containers, a hook of `apt-get update` deletes the downloads of another apt-get, so the images wait.
+    installSystemPackages(chosen).then(() => needs.includes('slow test') && installHostImages()),
     needs.includes('slow test') && installTestPrograms(),
   ])
   return state

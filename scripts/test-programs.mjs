@@ -1,7 +1,7 @@
-// Installs programs of PyPI and conda-forge for the slow tests. All clones share them in the user's cache, and .build/ has a link to each.
+// Installs programs and images of hosts for the slow tests. All clones share them in the user's cache, and .build/ has a link to each.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { at, run } from './project.mjs'
@@ -35,6 +35,11 @@ async function provideFromCondaForge() {
   await provide('node-22', ['nodejs=22.22'], withMicromamba)
   await provide('node-24', ['nodejs=24.16'], withMicromamba)
   await provide('node-26', ['nodejs=26.10'], withMicromamba)
+}
+
+/** The images of the hosts in tests/ssh/. Never throws. */
+export async function installHostImages() {
+  if (process.getuid?.() === 0 && existsSync('/usr/bin/apt-get')) await provide('host-images', ['images of test hosts'], withApt)
 }
 
 async function mustRun(program, args, env = process.env) {
@@ -72,6 +77,11 @@ function sourcesOfPip() {
 const withMicromamba = {
   base: () => 'conda-forge',
   install: (folder, packages) => mustRun('micromamba', ['create', '--yes', '--prefix', folder, '--channel', 'conda-forge', ...packages]),
+}
+
+const withApt = {
+  base: () => [at('scripts/host-images.sh'), '/etc/os-release'].map((file) => readFileSync(file, 'utf8')),
+  install: (folder) => mustRun('bash', [at('scripts/host-images.sh'), folder]),
 }
 
 /** Links `.build/NAME` to an installation of the packages. */

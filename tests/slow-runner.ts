@@ -5,7 +5,7 @@
 import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner, type VitestTestRunner } from 'vitest'
 // Vitest would run a setup file again for each test file of a shared process, and the copies would slow every comparison.
 import './equal-arrays.ts'
-import { slowFiles } from './slow.ts'
+import { isSlowFile } from './slow.ts'
 
 const willRun = ({ mode }: RunnerTask): boolean => mode === 'run' || mode === 'queued'
 
@@ -38,7 +38,7 @@ export default class SlowRunner extends TestRunner {
   async onCollected(this: VitestTestRunner, files: RunnerTestFile[]): Promise<void> {
     const set = process.env['TUTTI_TESTS']
     if (set !== 'quick' && set !== 'slow') return
-    const skipped = files.flatMap((file) => keepOnly(set, file, slowFiles.includes(file.name)))
+    const skipped = files.flatMap((file) => keepOnly(set, file, isSlowFile(file.name)))
     // The reporters received the list of tests before this hook.
     await this.onTaskUpdate?.(
       skipped.map(({ id, meta }) => [id, { state: 'skip' }, meta]),

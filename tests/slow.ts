@@ -24,8 +24,10 @@ export const slow = slowExcept()
 /** Marks a test or a suite in a loop: `it('…', slowUnless(fabric === 'threads'), …)`. */
 export const slowUnless = (isQuick: boolean): TestOptions => (isQuick ? {} : slow)
 
-/** Files that `npm test` does not load at all. */
-export const slowFiles: readonly string[] = [
+/** Whether `npm test` does not load a file at all. */
+export const isSlowFile = (file: string): boolean => file.startsWith('tests/ssh/') || slowFiles.includes(file)
+
+const slowFiles: readonly string[] = [
   'src/base/kernels/cell-block.test.ts',
   'src/base/kernels/cells.test.ts',
   'src/base/kernels/lloyd.test.ts',
