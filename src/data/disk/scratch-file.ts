@@ -3,11 +3,13 @@
  * when the process ends, even after `kill -9`.
  */
 import { closeSync, ftruncateSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MemoryError } from '../../base/errors.ts'
 import { formatBytes } from '../../base/text/format.ts'
 import { faultText } from '../../base/text/fault-text.ts'
+import { lacksFolder } from '../../base/files/kit-host.ts'
+import { warnOnce } from '../../base/warn.ts'
 
 /** Plain data with which other threads and processes can find a scratch file. */
 export interface ScratchRef {
@@ -116,7 +118,11 @@ const tmpfs = 0x01021994
 /** Returns `TUTTI_SCRATCH` or the system's temporary folder. If the temporary folder is on tmpfs, returns `/var/tmp` instead. */
 export function scratchFolder(): string {
   const isOnDisk = (folder: string): boolean => (fileSystemOf(folder)?.type ?? tmpfs) !== tmpfs
-  return process.env['TUTTI_SCRATCH'] || ([tmpdir(), '/var/tmp'].find(isOnDisk) ?? tmpdir())
+  const given = process.env['TUTTI_SCRATCH']
+  if (given && !lacksFolder(given)) return given
+  const usual = [tmpdir(), '/var/tmp'].find(isOnDisk) ?? tmpdir()
+  if (given) warnOnce(made, `TUTTI_SCRATCH: host ${hostname()} cannot write to ${given}, so it uses ${usual} (create the folder there)`)
+  return usual
 }
 
 /** Free bytes in the scratch folder; 0 if it does not exist. */

@@ -42,7 +42,7 @@ export async function readAround(
   const span = spanOf(numbers)
   if (source.kind === 'registry' && Object.hasOwn(generators, source.id))
     return { dataset: await generateRows(source.id as GeneratorId, source.options as GenerateOptions, span, context), first: span.start }
-  const file = source.kind === 'registry' ? await fileSourceOf(source, context) : source
+  const file = source.kind === 'registry' ? await fileSourceOf(offline(source), context) : source
   // Imputing the mean requires all rows.
   if (file?.kind === 'file' && file.options['missing'] !== 'mean') {
     if (file.parts) return readOwnParts(file, file.parts, known, span, context)
@@ -51,7 +51,13 @@ export async function readAround(
     // JSON is read completely, because a key may first appear in the last row.
     if (!dropsRows(file) && file.reader !== 'json') return { dataset: await readFile(file.path, options, context), first: span.start }
   }
-  return { dataset: await resolveSource(source, context), first: 0 }
+  return { dataset: await resolveSource(offline(source), context), first: 0 }
+}
+
+/** Only the driver downloads a dataset, because the hosts of its workers may have no internet. */
+function offline<Source extends DatasetSource>(source: Source): Source {
+  if (source.kind === 'derived') return { ...source, of: offline(source.of) }
+  return source.kind === 'registry' ? { ...source, options: { ...source.options, offline: true } } : source
 }
 
 type FileSource = Extract<DatasetSource, { kind: 'file' }>

@@ -44,10 +44,18 @@ export class RecipeFollower {
   readonly #texts = new Map<KeptSplit, SplitReader>()
   /** Whether rows came from their source, which may differ from the driver's. */
   hasReadSource = false
+  #skipsSource = false
 
   constructor(driver: Driver) {
     this.#driver = driver
     this.#store = ('ask' in driver && driver.store) || new SplitStore()
+  }
+
+  /** Takes later rows from the driver, because the source on this host has turned out to differ. */
+  skipSource(): void {
+    this.#skipsSource = true
+    this.hasReadSource = false
+    this.#read.clear()
   }
 
   /** Rows with the numbers of the whole tensor, of which only those in `range` can be read. */
@@ -141,11 +149,10 @@ export class RecipeFollower {
 
   /** Undefined if this host does not have the source, or has fewer rows or other columns in it. */
   async #fromSource({ origin, ...type }: Recipe & StoredRecipe, range: RowRange): Promise<LazyRows | undefined> {
-    if (!origin) return undefined
+    if (!origin || this.#skipsSource) return undefined
     const key = JSON.stringify([origin.source, range.start, range.end])
-    const missing = (error: unknown): undefined => {
-      if (!(error instanceof DataError)) throw error
-    }
+    // The driver has read this source, so any error means that this host has another one.
+    const missing = (): undefined => undefined
     const { readAround } = await import('../registry/read-rows.ts')
     if (!this.#read.has(key)) this.#read.set(key, readAround(origin.source, origin.known, range).catch(missing))
     const { dataset, first = 0 } = (await this.#read.get(key)) ?? {}

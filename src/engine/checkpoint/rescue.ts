@@ -3,7 +3,7 @@
  * replace nothing. The driver later makes a checkpoint from those of the attempt that owns the folder.
  */
 import { existsSync, renameSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { CheckpointError, PeerLostError } from '../../base/errors.ts'
 import { type SeekingWriter, isTemporary, isWriteError, writeError } from '../../base/files/replace-file.ts'
@@ -14,8 +14,14 @@ import type { UnsavedEvent } from './checkpoint-writes.ts'
 import { DriverFiles } from './driver-files.ts'
 import { chunkBytes } from './file-server.ts'
 import { accessTo, type Attempt, disk, ownerOf, removeIfEmpty, setOwner } from './folder-files.ts'
+import { lacksFolder } from '../../base/files/kit-host.ts'
+import { cacheFolder } from '../../base/files/search-path.ts'
+import { sha256Of } from '../job/sha256.ts'
 
 const rescueName = (id: string, step: number, rank?: number): string => fileName(step, rank).replace('step', `rescue-${id}`)
+
+/** The folder in which this host keeps the survivors' files of a checkpoint folder if the driver is lost. */
+export const rescueFolder = (dir: string): string => (lacksFolder(dir) ? join(cacheFolder(), 'rescued', sha256Of(dir).slice(0, 16)) : dir)
 
 /**
  * Saves a survivor's state without the other workers: to the driver, or to this host if the driver is lost. It reports a full disk itself.
@@ -32,8 +38,9 @@ export async function writeRescue(dir: string, rank: number | undefined, manifes
     file.finish()
   }
   const writeHere = (): void => {
-    if (existsSync(path)) return
-    using file = disk.create(path)
+    const own = join(rescueFolder(dir), basename(path))
+    if (existsSync(own)) return
+    using file = disk.create(own)
     Array.from(write(file))
   }
   try {
@@ -94,8 +101,9 @@ export function removeRescues(dir: string, keptId?: string): boolean {
 
 /** Removes what earlier survivors have left on a worker's host, unless this is the driver's folder. */
 export function cleanHost({ dir, isRemote, ownsFolder }: Attempt): void {
-  if (!isRemote || !ownsFolder || ownerOf(dir) !== undefined) return
-  if (removeRescues(dir)) for (const folder of [dir, dirname(dir)]) removeIfEmpty(folder)
+  const own = rescueFolder(dir)
+  if (!isRemote || !ownsFolder || ownerOf(own) !== undefined) return
+  if (removeRescues(own)) for (const folder of [own, dirname(own)]) removeIfEmpty(folder)
 }
 
 /** The id of files that wait until the next number of workers is known. */

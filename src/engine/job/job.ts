@@ -138,7 +138,7 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly initial?: Readonly<Record<string, Float32Array>>
 }
 
-/** The file from which workers load code, because code is never sent: a file of this package below `systems/`, or a file of the user. */
+/** The file from which workers load code: a file of this package below `systems/`, or a file of the user. */
 export type CodeReference =
   | { readonly id: string; readonly file: string }
   | { readonly path: string; readonly sha256: string; readonly export: string }
@@ -183,11 +183,18 @@ export type Job = TrainJob | RoleJob
  * not survive into the next run.
  */
 export function userFilesOf(job: Job): Record<string, string> {
-  if (job.kind === 'train') return {}
-  const named: [string, unknown][] = [['system', job.learner], ...Object.entries(job.input)]
-  return Object.fromEntries(named.flatMap(([what, value]) => (isUserFile(value) ? [[what, value.sha256]] : [])))
+  return Object.fromEntries(userExportsOf(job).map(([what, { sha256 }]) => [what, sha256]))
 }
 
-function isUserFile(value: unknown): value is { readonly sha256: string } {
+type UserFile = { readonly path: string; readonly sha256: string }
+
+/** The user's files in a job, each with its purpose. */
+export function userExportsOf(job: Job): [what: string, file: UserFile][] {
+  if (job.kind === 'train') return []
+  const named: [string, unknown][] = [['system', job.learner], ...Object.entries(job.input)]
+  return named.filter((entry): entry is [string, UserFile] => isUserFile(entry[1]))
+}
+
+function isUserFile(value: unknown): value is UserFile {
   return typeof value === 'object' && value !== null && 'sha256' in value
 }

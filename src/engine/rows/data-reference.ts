@@ -10,6 +10,7 @@ import { sparseOf } from '../../data/sparse.ts'
 import { ConfigError, ProtocolError } from '../../base/errors.ts'
 import type { DataReference, Job } from '../job/job.ts'
 import { keepNow } from '../../data/facts/tensor-facts.ts'
+import { generators } from '../../data/generators/index.ts'
 
 /** The datasets in this process, by hash, so that ranks in the driver's process need no second copy. */
 const known = new Map<string, WeakRef<Dataset>>()
@@ -47,8 +48,9 @@ export function closeCopies(job: Job): void {
 /**
  * Like {@link referenceTo}, but a large dataset goes by recipe, so that no process loads more than its own rows.
  * @param prefersRecipe - Any dataset goes by recipe if the disk has room
+ * @param isLocal - All workers are on this host. Other hosts may lack the files of a source, so they get the rows instead
  */
-export function referenceForWorkers(dataset: Dataset, sameProcess: boolean, prefersRecipe = false): DataReference {
+export function referenceForWorkers(dataset: Dataset, sameProcess: boolean, prefersRecipe = false, isLocal = true): DataReference {
   const { features, target, source } = dataset
   // The pass for the fingerprint may keep the rows, which changes their recipe.
   const own = referenceTo(dataset, true)
@@ -56,14 +58,20 @@ export function referenceForWorkers(dataset: Dataset, sameProcess: boolean, pref
   if (sameProcess) return own
   if (!lazyOf(features)) {
     const { byteLength } = (sparseOf(features) ?? features).values
-    const isCheap = source?.kind === 'registry' || byteLength <= sentShare * mostBytesInMemory()
-    if ((isCheap && !prefersRecipe) || 4 * byteLength > freeScratchBytes()) return referenceTo(dataset, false)
+    const hasSource = source !== undefined && (isLocal || isGenerated(source))
+    const isCheap = (hasSource && source.kind === 'registry') || byteLength <= sentShare * mostBytesInMemory()
+    if ((isCheap && !prefersRecipe) || 4 * byteLength > freeScratchBytes())
+      return hasSource ? own : { by: 'value', dataset: datasetArrays(dataset), hash: own.hash }
   }
   const [ofFeatures, ofTarget] = [recipeOf(features), target && recipeOf(target)]
   const { hash } = own
   const reference: DataReference = { by: 'recipe', features: ofFeatures.recipe, ...(ofTarget && { target: ofTarget.recipe }), hash }
   copies.set(reference, [...ofFeatures.files, ...(ofTarget?.files ?? [])])
   return reference
+}
+
+function isGenerated(source: DatasetSource): boolean {
+  return source.kind === 'derived' ? isGenerated(source.of) : source.kind === 'registry' && Object.hasOwn(generators, source.id)
 }
 
 /** The source of rows that only the driver's process has. It is never read, because `known` finds the rows first. */

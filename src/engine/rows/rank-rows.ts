@@ -135,14 +135,21 @@ async function openRange(set: PlacedSet, range: RowRange, follower: RecipeFollow
   const { data, rows: plan } = set
   if (heldHere(data) || data.by === 'value' || data.by === 'none') return { dataset: await dereference(data), first: 0 }
   const span = spanOf(numbersIn(plan, range))
-  if (data.by === 'reference') return checked(await readAround(data.source, plan, span), set, range)
+  if (data.by === 'reference') {
+    const read = await readAround(data.source, plan, span)
+    const difference = differenceOf(read, set, range)
+    if (difference) throw difference
+    return read
+  }
   const features = lazyTensor(await follower.follow(data.features, span))
   const target = data.target && lazyTensor<NonNullable<Dataset['target']>>(await follower.follow(data.target, span))
   const found = { dataset: { features, ...(target && { target }) }, first: 0 }
-  return follower.hasReadSource ? checked(found, set, range) : found
+  if (!follower.hasReadSource || !differenceOf(found, set, range)) return found
+  follower.skipSource()
+  return await openRange(set, range, follower)
 }
 
-function checked(found: SomeRows, { rows: plan, ranks }: PlacedSet, range: RowRange): SomeRows {
+function differenceOf(found: SomeRows, { rows: plan, ranks }: PlacedSet, range: RowRange): ProtocolError | undefined {
   for (const rank of plan.checksums ? ranks : []) {
     const { start, end } = plan.blocks[rank]!
     if (start < range.start || end > range.end) continue
@@ -152,10 +159,10 @@ function checked(found: SomeRows, { rows: plan, ranks }: PlacedSet, range: RowRa
     const got = isComplete ? checksumOfRows(found.dataset, numbers, plan.isSparse, found.first) : 0
     if (expected === got) continue
     const hex = (sum: number): string => sum.toString(16).padStart(8, '0')
-    throw new ProtocolError(
+    return new ProtocolError(
       `data: ${plan.name} differs from the driver’s — expected CRC-32 ${hex(expected)} of rows ${start} to ${end - 1}, got ${hex(got)} (copy the driver’s files to this host)`,
       { expected, got, rank },
     )
   }
-  return found
+  return undefined
 }

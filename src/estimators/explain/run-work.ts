@@ -13,10 +13,11 @@ import { fit, stateArray } from '../../run/fit.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
 import type { ExplainingId, Work } from '../../systems/explain/parts/explaining.ts'
 import { layoutOf, type RowLayout } from './aligned-rows.ts'
-import { modelBytes } from './model-bytes.ts'
+import { encodersOf, modelBytes } from './model-bytes.ts'
 import type { Explainable } from './model-outputs.ts'
 import { warn } from '../../base/warn.ts'
 import type { RunEvent } from '../../run/options/events.ts'
+import { needEncoders } from '../../data/preprocessing/embedding/sent-encoders.ts'
 
 /** Where an explanation is computed. With more than one worker, or with a fabric, the workers divide the rows. */
 export interface WorkOptions
@@ -99,6 +100,7 @@ export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: numbe
   throwIfAborted(signal)
   const spread = Object.entries(options).filter(([name]) => name in workOptions && name !== 'signal' && name !== 'onProgress')
   const request: Request<Details> = { model: modelBytes(run.model), layout: layoutOf(rows), classes: rows.classes, details }
+  using _ = needEncoders(encodersOf(run.model))
   const onEvent = (event: RunEvent): unknown => {
     if (event.type === 'restarted') warn(restartText(event))
     else if (event.type === 'waiting') warn(event.message)

@@ -7,9 +7,11 @@ import type { Encoded, EncoderReply, EncoderRequest, EncoderSetup } from '../../
 import { isOfHead } from '../adapt.ts'
 import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
 import type { TrainedModel } from './trained-model.ts'
+import type { ModelFolder } from '../pretrained/hub/model-folder.ts'
 
-const { source, maxTokens, isLegacy, port, sent } = workerData as EncoderSetup
+const { source, received, maxTokens, isLegacy, port, sent } = workerData as EncoderSetup
 let encoder: TrainedModel | undefined
+const files = new Map<string, string>()
 
 function send(reply: EncoderReply): void {
   port.postMessage(reply)
@@ -22,12 +24,27 @@ async function load(): Promise<TrainedModel> {
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
   const { TrainedModel } = await import('./trained-model.ts')
   const options: PretrainedOptions = { ...(maxTokens && { maxTokens }), onProgress: (progress) => send({ progress }) }
-  const { model, values, table } = await readPretrained(source, options, isLegacy)
+  const { model, values, table } = await readPretrained(await openFolder(options), options, isLegacy)
   const loaded = new TrainedModel(model, values, table)
   const got = otherKind(loaded)
   if (got === undefined) return loaded
   const what = `TextEmbedder: ${loaded.table.origin!.name} gives no text embeddings`
   throw new ConfigError(faultText(what, 'a text encoder', got, 'use a model such as hf:sentence-transformers/all-MiniLM-L6-v2'))
+}
+
+/** Adds each file that is read to `files`, because workers on other hosts need the same ones. */
+async function openFolder(options: PretrainedOptions): Promise<ModelFolder> {
+  if (received) return { origin: received.origin, file: async (name) => received.files.get(name) }
+  const { openModelFolder } = await import('../pretrained/hub/model-folder.ts')
+  const folder = await openModelFolder(source, options)
+  return {
+    ...folder,
+    async file(name) {
+      const path = await folder.file(name)
+      if (path !== undefined) files.set(name, path)
+      return path
+    },
+  }
 }
 
 /** The kind of the model, or undefined if it returns one embedding for each text. */
@@ -47,7 +64,7 @@ async function answer(request: EncoderRequest): Promise<Encoded | undefined> {
   }
   encoder ??= await load()
   const { values } = await encoder.predict(request.texts, { intraOpThreads: request.threads })
-  return { origin: encoder.table.origin!, values }
+  return { origin: encoder.table.origin!, files, values }
 }
 
 // The caller is blocked, so it would not see the event `error` of this thread.

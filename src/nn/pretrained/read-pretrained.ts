@@ -36,8 +36,8 @@ export interface PretrainedFiles extends Weighted {
  * @param isLegacy - Whether to read a text encoder as tutti 0.3.0 did
  * @throws {DataError} if a file is missing or damaged, or the architecture is not supported
  */
-export async function readPretrained(from: string, options: PretrainedOptions, isLegacy = false): Promise<PretrainedFiles> {
-  const whole = await openModelFolder(from, options)
+export async function readPretrained(from: string | ModelFolder, options: PretrainedOptions, isLegacy = false): Promise<PretrainedFiles> {
+  const whole = typeof from === 'string' ? await openModelFolder(from, options) : from
   const folder = isLegacy ? await legacyFolder(whole) : whole
   const { origin } = folder
   const config = await readSettings(folder, 'config.json')

@@ -7,13 +7,18 @@ import type { Job } from '../../engine/job/job.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { type LaunchOptions, type LaunchResult, usesMpi } from '../../fabric/launch.ts'
 import { launch } from '../../fabric/launchers/index.ts'
+import { offerEncoders, type SentEncoders } from '../../data/preprocessing/embedding/sent-encoders.ts'
+import type { SentCode } from '../../engine/job/worker-file.ts'
+import { sentCodeOf } from '../user-code/sent-code.ts'
 
-export type LaunchedJob = Job & { readonly attempt?: Attempt }
+/** `code` and `encoders` are for other hosts. They are added after the plan, so that they change no fingerprint of a checkpoint. */
+export type LaunchedJob = Job & { readonly attempt?: Attempt; readonly code?: SentCode; readonly encoders?: SentEncoders }
 
 /** Launches one attempt of a job, and serves its checkpoint folder. Afterwards, the state of any survivors is the checkpoint. */
 export async function launchJob(options: LaunchOptions<Job>, isLocal: boolean): Promise<LaunchResult<RankResult>> {
-  const { job, fabric, onEvent } = options
-  if (job.checkpoint === undefined) return launch(options)
+  const { fabric, onEvent } = options
+  const job: LaunchedJob = isLocal ? options.job : { ...options.job, code: await sentCodeOf(options.job), encoders: offerEncoders() }
+  if (job.checkpoint === undefined) return launch({ ...options, job })
   const { dir, isTemporary } = job.checkpoint
   const id = randomBytes(8).toString('hex')
   const isRemote = usesMpi(fabric)

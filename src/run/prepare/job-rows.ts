@@ -25,7 +25,7 @@ export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanO
   }
   const hasProcesses = usesMpi(spread.fabric)
   const readsSplits = options.needs === 'splits'
-  const data = referenceForWorkers(dataset, !hasProcesses, readsSplits)
+  const data = referenceForWorkers(dataset, !hasProcesses, readsSplits, spread.isLocal)
   const sharesScratch = spread.isLocal && process.platform === 'linux'
   const isReadAgain =
     hasProcesses && (data.by === 'reference' || (data.by === 'recipe' && !sharesScratch && !readsSplits && !comesFromSplits(data.features)))

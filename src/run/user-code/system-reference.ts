@@ -6,7 +6,7 @@ import { type AnySystem, type ClassicalSystem, isSystem } from '../../systems/de
 import { findSystem, isOwnSystem } from '../../systems/index.ts'
 import { importUserModule, prepareUserModule } from './user-module.ts'
 
-/** How another process finds a system: by id if it is built in, and otherwise by the file that exports it. Code is never sent. */
+/** How another process of this host finds a system: by id if it is built in, and otherwise by the file that exports it. */
 export interface SystemReference {
   readonly id: string
   /** An absolute path. It is absent for a built-in system. */
@@ -64,8 +64,7 @@ function isRunningScript(file: string): boolean {
 }
 
 /**
- * Tells workers where to find the code of a classical system: by id if it is built in, and otherwise by file, hash and export. Code is
- * never sent.
+ * Tells workers where to find the code of a classical system: by id if it is built in, and otherwise by file, hash and export.
  * @throws {ConfigError} if the system's file is unknown, or does not export the system
  */
 export async function learnerReference(system: ClassicalSystem): Promise<CodeReference> {
@@ -101,7 +100,7 @@ function isClassical(value: unknown): value is ClassicalSystem {
 function fileOf({ id, module }: ClassicalSystem): string {
   if (module === undefined) {
     throw new ConfigError(
-      `${id}: workers cannot find its learner — expected module: import.meta.url in defineStatisticSystem({ … }), got none (workers load the file that exports it; code is never sent)`,
+      `${id}: workers cannot find its learner — expected module: import.meta.url in defineStatisticSystem({ … }), got none (workers load the file that exports it)`,
     )
   }
   try {

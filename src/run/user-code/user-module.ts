@@ -27,6 +27,11 @@ export interface UserModule {
 const typescriptEndings = new Set(['.ts', '.mts', '.tsx'])
 const javascriptEndings = new Set(['.js', '.mjs', '.cjs'])
 
+const sources = new Map<string, string>()
+
+/** The user's file behind the `path` of a {@link UserModule}. Undefined for any other path. */
+export const sourceOfModule = (path: string): string | undefined => sources.get(path)
+
 /**
  * Bundles a TypeScript file, unless the same bundle exists already. JavaScript needs no bundle. Imports of packages stay imports.
  * @param file - Absolute, or relative to the working directory
@@ -39,13 +44,17 @@ export async function prepareUserModule(file: string): Promise<UserModule> {
   if (found === undefined || !found.isFile())
     throw new ConfigError(`module: no such file — expected a .ts or .js file, got ${file}`, { file })
   const ending = extname(source)
-  if (javascriptEndings.has(ending)) return { path: source, sha256: sha256Of(await readFile(source)) }
+  if (javascriptEndings.has(ending)) {
+    sources.set(source, source)
+    return { path: source, sha256: sha256Of(await readFile(source)) }
+  }
   if (!typescriptEndings.has(ending)) {
     throw new ConfigError(`module: ${file} cannot be imported — expected a .ts or .js file, got ${ending || 'no file ending'}`, { file })
   }
   const code = await bundle(source)
   const hash = sha256Of(code)
   const path = await store(source, code, `${basename(source, ending)}.${hash.slice(0, 16)}.mjs`)
+  sources.set(path, source)
   return { path, sha256: hash }
 }
 
@@ -96,19 +105,24 @@ const ownPackage: Plugin = {
 /** Marks the plugin's own calls of esbuild's resolver, to avoid recursion. */
 const resolving = {}
 
-/** `import.meta.url`, `.dirname` and `.filename` keep meaning the user's file and not the bundle. */
-function placeOfFile(transform: typeof import('esbuild').transform): Plugin {
+/**
+ * `import.meta.url`, `.dirname` and `.filename` keep meaning the user's file and not the bundle.
+ * @param hasPackages - The bundle has files that Node would otherwise load itself, which may use `__dirname` and `__filename`
+ */
+export function placeOfFile(transform: typeof import('esbuild').transform, hasPackages = false): Plugin {
   return {
     name: 'place-of-file',
     setup(build) {
       build.onLoad({ filter: /\.[mc]?[jt]sx?$/ }, async ({ path }) => {
         const text = await readFile(path, 'utf8')
-        if (!text.includes('import.meta')) return undefined
-        const loader: Loader = extname(path).endsWith('x') ? 'tsx' : 'ts'
+        const isPlain = hasPackages && javascriptEndings.has(extname(path))
+        if (!text.includes('import.meta') && !(isPlain && /__(dir|file)name/.test(text))) return undefined
+        const loader: Loader = isPlain ? 'js' : extname(path).endsWith('x') ? 'tsx' : 'ts'
         const define = {
           'import.meta.url': JSON.stringify(pathToFileURL(path).href),
           'import.meta.dirname': JSON.stringify(dirname(path)),
           'import.meta.filename': JSON.stringify(path),
+          ...(isPlain && { __dirname: JSON.stringify(dirname(path)), __filename: JSON.stringify(path) }),
         }
         const { code } = await transform(text, { loader, define, sourcefile: path, target: 'node20' })
         return { contents: code, loader: 'js' }

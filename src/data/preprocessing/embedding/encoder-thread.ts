@@ -9,6 +9,7 @@ import type { DataProgress } from '../../read-context.ts'
 import { BackendError, type ErrorJSON, errorFromJSON } from '../../../base/errors.ts'
 import { processState } from '../../../base/memory/once-a-process.ts'
 import type { Origin } from '../../origin.ts'
+import { type EncoderFiles, receivedEncoder } from './sent-encoders.ts'
 
 /** How an encoder is read. */
 export interface EncoderOptions {
@@ -20,6 +21,8 @@ export interface EncoderOptions {
 /** The `workerData` of the thread. */
 export interface EncoderSetup extends EncoderOptions {
   readonly source: string
+  /** The driver's files, which replace those of `source`. */
+  readonly received: EncoderFiles | undefined
   readonly port: MessagePort
   /** One counter, which the thread increments after each message. */
   readonly sent: Int32Array
@@ -28,6 +31,7 @@ export interface EncoderSetup extends EncoderOptions {
 /** The embeddings of some texts, `[texts, width]`. */
 export interface Encoded {
   readonly origin: Origin
+  readonly files: EncoderFiles['files']
   readonly values: Float32Array
 }
 
@@ -50,7 +54,7 @@ export class EncoderThread {
     // Create the shared state of `onceAProcess` first, so that the new thread inherits it.
     processState()
     const { port1, port2: port } = new MessageChannel()
-    const workerData: EncoderSetup = { ...options, source, port, sent: this.#sent }
+    const workerData: EncoderSetup = { ...options, source, received: receivedEncoder(source), port, sent: this.#sent }
     this.#port = port1
     this.#worker = new Worker(entry, { workerData, transferList: [port], execArgv: [] })
     this.#worker.on('error', () => undefined).unref()

@@ -6,6 +6,7 @@ import { closedWithRun } from '../../../base/memory/run-scope.ts'
 import type { Origin } from '../../origin.ts'
 import { type Encoded, type EncoderOptions, EncoderThread } from './encoder-thread.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
+import { type EncoderFiles, receivedEncoder } from './sent-encoders.ts'
 
 /** Identifies an encoder in a saved model, which does not contain its weights. */
 export interface EncoderFacts {
@@ -39,6 +40,7 @@ const encoders = new Set<Encoder>()
 /** A pretrained text encoder. It remembers its results, so that folds, trials and scores share the embedding of each text. */
 export class Encoder {
   readonly facts: EncoderFacts
+  readonly files: EncoderFiles
   /** The name that it was opened with, and its exact version. */
   readonly #keys: readonly string[]
   readonly #options: EncoderOptions
@@ -67,8 +69,9 @@ export class Encoder {
   private constructor(name: string, options: EncoderOptions, onProgress?: (progress: DataProgress) => void) {
     this.#source = name
     this.#options = options
-    const { origin, values } = this.#encode([probeText], defaultThreads(), onProgress)
-    this.#source = origin.commit === undefined ? resolve(name) : `${origin.name}@${origin.commit}`
+    const { origin, files, values } = this.#encode([probeText], defaultThreads(), onProgress)
+    this.#source = origin.commit === undefined ? (receivedEncoder(name)?.source ?? resolve(name)) : `${origin.name}@${origin.commit}`
+    this.files = { source: this.#source, origin, files }
     this.#keys = [name, this.#source].map((each) => keyOf(each, options))
     const probe = [...unitLength(values).subarray(0, probeValues)]
     this.facts = { source: this.#source, origin, width: values.length, probe, ...(!options.isLegacy && { version }) }

@@ -3,10 +3,11 @@ import { faultText } from '../../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import type { Origin } from '../../origin.ts'
 import { kinds } from '../../../base/option-checks.ts'
-import type { Rule } from '../rule.ts'
+import type { Part, Rule } from '../rule.ts'
 import { textsOf } from '../terms.ts'
 import { Transformer } from '../transformer.ts'
 import { Encoder, type EncoderFacts } from './encoder.ts'
+import { type NeededEncoder, receivedEncoder } from './sent-encoders.ts'
 
 /** Options of {@link TextEmbedder}. */
 export interface TextEmbedderOptions {
@@ -58,7 +59,7 @@ const embedding = embeddingRule(false)
 
 /** @throws {DataError} if the encoder is missing, or is not the one of the fit */
 function encoderOf(facts: EncoderFacts, { model = defaultModel, maxTokens }: TextEmbedderOptions): Encoder {
-  const isLost = facts.origin.commit === undefined && !existsSync(facts.source)
+  const isLost = facts.origin.commit === undefined && !existsSync(facts.source) && !receivedEncoder(facts.source)
   const fault = (what: string, got: string): DataError =>
     new DataError(faultText(`${kind}: the encoder ${what}`, `the model of the fit in ${facts.source}`, got, 'restore it, or fit again'))
   // A folder that was given by a relative path may have moved together with the project.
@@ -68,6 +69,22 @@ function encoderOf(facts: EncoderFacts, { model = defaultModel, maxTokens }: Tex
   // Another processor changes only the last digits.
   if (width === facts.width && probe.every((value, at) => Math.abs(value - facts.probe[at]) < 1e-4)) return encoder
   throw fault('has changed', 'other embeddings')
+}
+
+/** The encoders of fitted preprocessing. */
+export function fittedEncoders(parts: readonly Pick<Part, 'steps'>[]): NeededEncoder[] {
+  const embedders = parts.flatMap(({ steps }) => steps.filter(({ rule }) => rule.kind === kind))
+  return embedders.flatMap(({ facts, options }) =>
+    (facts as readonly EncoderFacts[]).map((each): NeededEncoder => [each.source, () => encoderOf(each, options).files]),
+  )
+}
+
+/** The encoders that the recipes of unfitted models name. */
+export function recipeEncoders(recipe: unknown): NeededEncoder[] {
+  if (typeof recipe !== 'object' || recipe === null) return []
+  if (Reflect.get(recipe, 'kind') !== kind) return Object.values(recipe).flatMap(recipeEncoders)
+  const { model = defaultModel, maxTokens } = Reflect.get(recipe, 'options') as TextEmbedderOptions
+  return [[model, () => Encoder.of(model, { maxTokens }).files]]
 }
 
 /**

@@ -16,6 +16,8 @@ import type { Fold } from '../folds.ts'
 import { scorersOf } from '../scoring.ts'
 import { rowNamesOf } from '../site-rows.ts'
 import type { Searched, SearchJob } from './search-cv.ts'
+import { needEncoders } from '../../../data/preprocessing/embedding/sent-encoders.ts'
+import { recipeEncoders } from '../../../data/preprocessing/embedding/text-embedder.ts'
 
 /** The `input` of the run, or undefined if the search has parts that cannot be sent to workers. */
 export function setupOf({ model, spaces, scorers, errorScore, how, ...job }: SearchJob): SearchSetup | undefined {
@@ -59,6 +61,7 @@ export async function searchOnWorkers({ system, systemOptions, seed, ...job }: S
   // A pipeline prepares the columns itself, so `fit` must not warn that they are used as they were read.
   const data = job.model instanceof Pipeline ? changeDataset(job.data, { assumed: undefined }) : job.data
   const spec = { ...how, system, systemOptions, data, seed, ...workersFor(how, searchRanks(how)), maxSteps: 1e7, input: { ...setup } }
+  using _encoders = needEncoders(recipeEncoders([setup.model, setup.space]))
   const run = await fit(spec, how)
   if (run.summary.status !== 'done') throwIfAborted(how.signal)
   return { run, history: searchHistory(run.state).map((each) => ({ ...each, options: fromPlain(each.options) as Candidate })) }

@@ -200,7 +200,7 @@ export class RowJob implements AsyncDisposable {
   #modelFor(workers: TaskWorkers): ModelInput {
     const { asked, signal } = this.#options
     if (workers === callingThread) return { model: this.opened, asked, signal }
-    this.#offered ??= offerModel(this.opened)
+    this.#offered ??= offerModel(this.opened, workers.isLocal)
     return { model: this.#offered.sent, asked }
   }
 

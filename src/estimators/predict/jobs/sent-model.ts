@@ -9,12 +9,15 @@ import { bytesFromDriver, type DiskRef, fileRef, isOnThisHost } from '../../../d
 import { DriftCheck } from '../../trust/drift.ts'
 import { type Profile, readProfile } from '../../trust/profile.ts'
 import { type Opened, openAnswerer } from '../open-answerer.ts'
+import { offerEncoders, receiveEncoders, type SentEncoders } from '../../../data/preprocessing/embedding/sent-encoders.ts'
+import { fittedEncoders } from '../../../data/preprocessing/embedding/text-embedder.ts'
 
 export interface SentModel {
   readonly id: string
   /** The model, and then its external weights. */
   readonly files: readonly DiskRef[]
   readonly profile: Profile | undefined
+  readonly encoders: SentEncoders
 }
 
 const messageBytes = 2 ** 23
@@ -30,10 +33,17 @@ function temporaryFolder(): Disposable & { readonly path: string } {
 }
 
 /** Workers can open the model until the result is disposed. A network is saved anew, because it may be pretrained or shortened. */
-export function offerModel(opened: Opened): Disposable & { readonly sent: SentModel } {
+export function offerModel(opened: Opened, isLocal: boolean): Disposable & { readonly sent: SentModel } {
   const { kind, model, file, answerer } = opened
   const profile = answerer.checkDrift && readProfile(file!)
-  const sent = (files: string[]): SentModel => ({ id: randomUUID(), files: files.map((path) => fileRef(path) as DiskRef), profile })
+  const { inputs } = answerer
+  const encoders = offerEncoders(!isLocal && inputs.kind === 'columns' ? fittedEncoders(inputs.like.parts ?? []) : [])
+  const sent = (files: string[]): SentModel => ({
+    id: randomUUID(),
+    files: files.map((path) => fileRef(path) as DiskRef),
+    profile,
+    encoders,
+  })
   if (kind !== 'network') return { sent: sent([file!]), [Symbol.dispose]() {} }
   const folder = temporaryFolder()
   try {
@@ -49,9 +59,10 @@ export function offerModel(opened: Opened): Disposable & { readonly sent: SentMo
 /** A job may call its workers several times, so they keep the last model. */
 let last: { readonly id: string; readonly opened: Opened } | undefined
 
-export async function receiveModel({ id, files, profile }: SentModel): Promise<Opened> {
+export async function receiveModel({ id, files, profile, encoders }: SentModel): Promise<Opened> {
   if (last?.id === id) return last.opened
   await last?.opened[Symbol.asyncDispose]()
+  await receiveEncoders(encoders)
   const opened = await (files.every(isOnThisHost) ? openAnswerer('predict', files[0].path) : openCopy(files))
   if (profile) opened.answerer.checkDrift = () => new DriftCheck(profile)
   last = { id, opened }

@@ -51,7 +51,7 @@ export interface EnvironmentInfo {
   readonly rescale?: boolean
 }
 
-/** Describes an environment and creates instances. Workers import it by name, because code is never sent to them. */
+/** Describes an environment and creates instances. Workers import it from its file. */
 export interface EnvironmentSpec<Action = number> extends EnvironmentInfo {
   make(random: Rng): Environment<Action>
 }

@@ -1,5 +1,5 @@
 import { ConfigError } from '../../../../base/errors.ts'
-import { type WorkerExport, workerFile } from '../../../../engine/job/worker-file.ts'
+import { importWorkerFile, type WorkerExport } from '../../../../engine/job/worker-file.ts'
 import type { AnyEnvironmentSpec } from '../environment.ts'
 import { games } from '../games/index.ts'
 import { acrobot } from './acrobot.ts'
@@ -63,6 +63,6 @@ export async function findEnvironment(reference: EnvironmentReference | undefine
 }
 
 async function exportedBy(reference: WorkerExport): Promise<unknown> {
-  const module = (await import(workerFile(reference, 'environment: its file').href)) as Readonly<Record<string, unknown>>
+  const module = await importWorkerFile(reference, 'environment: its file')
   return module[reference.export]
 }

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, ftruncateSync, openSync, unlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -11,6 +11,7 @@ import { asMidRun, ConfigError, DataError } from '../../../../base/errors.ts'
 import { enterUserCall, leaveUserCall } from '../../../../base/user-call.ts'
 import { gymPrefix } from './gym-id.ts'
 import { libc } from './libc.ts'
+import { withoutKit } from '../../../../base/files/kit-host.ts'
 
 /** The maximum time for an answer, in seconds. It is shorter than the time that workers wait for each other, so its error comes first. */
 const defaultTimeoutSeconds = 45
@@ -49,13 +50,15 @@ export class PythonProcess {
     this.#child = spawn(python, ['-u', '-B', script, id.slice(gymPrefix.length), `${count}`], {
       stdio: ['ignore', 2, 2, other, this.#file, 'pipe'],
       detached: true,
-      env: { OMP_NUM_THREADS: '1', ...process.env },
+      env: { OMP_NUM_THREADS: '1', ...withoutKit() },
     })
     libc().close(other)
     this.#exited = new Promise((resolve) => this.#child.once('exit', resolve).on('error', resolve))
     if (this.#child.pid === undefined) {
       this.#closeFiles()
-      throw new ConfigError(shownText(`${id}: cannot start ${python} (install Python 3.10 or newer, or set TUTTI_PYTHON to its path)`))
+      throw new ConfigError(
+        shownText(`${id}: cannot start ${python}${onHost()} (install Python 3.10 or newer, or set TUTTI_PYTHON to its path)`),
+      )
     }
     this.#child.unref()
     ;(this.#child.stdio.at(-1) as Socket).on('error', () => undefined).unref()
@@ -141,7 +144,7 @@ export class PythonProcess {
   }
 
   #line(text: string): string {
-    return shownText(`${this.#id}: ${text}`).slice(0, 600)
+    return shownText(`${this.#id}${onHost()}: ${text}`).slice(0, 600)
   }
 
   #kill(): void {
@@ -157,6 +160,9 @@ export class PythonProcess {
     closeSync(this.#file)
   }
 }
+
+/** A kit has no Python, so an environment that works on the driver may fail on such a host. */
+const onHost = (): string => (process.env['TUTTI_KIT'] ? ` on host ${hostname()}` : '')
 
 function timeoutSeconds(): number {
   const given = process.env['TUTTI_PYTHON_TIMEOUT']
