@@ -9,8 +9,8 @@ import { type Installation, mpiSettingsFiles, outputOf, prefixOf } from './insta
 /** For each path in the kit, the file or folder on this machine. */
 export type KitFiles = Map<string, string>
 
-/** Packages that no worker loads: the bundler, and the clients of sites and databases. */
-const driverOnly = /^(esbuild|aedes|mqtt|noise-handshake|selfsigned|ws|pg.*)$/
+/** Packages that no worker loads: the bundler, the calendars, and the clients of sites and databases. */
+const driverOnly = /^(esbuild|date-holidays|aedes|mqtt|noise-handshake|selfsigned|valibot|ws|pg.*)$/
 /** Libraries that must match the system of the host. */
 const systemLibrary = /^(ld-linux|lib(c|m|mvec|dl|rt|util|resolv|pthread)\.so)/
 /** The hosts have their own C++ libraries, which suit their C library. Only a copy in an environment such as conda's may be newer. */
@@ -25,7 +25,7 @@ export function packageFiles(root: string): KitFiles {
   const files: KitFiles = new Map(['package.json', 'dist', 'LICENSE', 'NOTICE'].map((name) => [`tutti/${name}`, join(root, name)]))
   const packages = new Map([['tutti', root]])
   for (const [place, folder] of packages) {
-    for (const [name, source] of dependenciesOf(folder)) {
+    for (const [name, source] of dependenciesOf(folder, folder === root)) {
       if (folder === root && driverOnly.test(name)) continue
       const seen = visiblePackage(packages, place, name)
       if (seen === source) continue
@@ -43,12 +43,13 @@ function visiblePackage(packages: KitFiles, place: string, name: string): string
   return place === '.' ? undefined : (packages.get(`${place}/node_modules/${name}`) ?? visiblePackage(packages, dirname(place), name))
 }
 
-function* dependenciesOf(folder: string): Generator<[name: string, folder: string]> {
+/** @param withPeers - The peers of other packages are tools such as the compiler, or are among those of tutti */
+function* dependenciesOf(folder: string, withPeers: boolean): Generator<[name: string, folder: string]> {
   const manifest = join(folder, 'package.json')
   const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(readFileSync(manifest, 'utf8')) as Record<string, object>
   // Node has no search paths for a package with the name of a built-in module, such as `buffer`.
   const paths = createRequire(manifest).resolve.paths('any') ?? []
-  for (const name of Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })) {
+  for (const name of Object.keys({ ...dependencies, ...optionalDependencies, ...(withPeers && peerDependencies) })) {
     const found = paths.map((path) => join(path, name)).find((path) => existsSync(join(path, 'package.json')))
     if (found !== undefined && !/musl|^@types\//.test(name)) yield [name, realpathSync(found)]
   }

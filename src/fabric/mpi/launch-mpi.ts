@@ -152,6 +152,7 @@ async function startWorld(
   const numProcesses = options.workers / ranksPerProcess
   const everywhere = leavesThisHost(hosts, mpirunArgs)
   if (!everywhere) requireMemory(numProcesses * processBytes, `${numProcesses} processes`, machineMemory(), fewerProcesses)
+  const variables = { ...(await portVariables(ports)), ...(report && agentVariables(report, options, version)) }
   const exits = new Map<number, number | undefined>()
   const onExit = (index: number, code?: number): void => {
     if (world.run.error !== undefined || world.run.unattached.length === 0) return
@@ -178,7 +179,7 @@ async function startWorld(
     onBrokenLink: () => void failByLink(world),
     hasStarted: () => server.connected > 0,
     extraArgs: [...(report ? withoutAgent(mpirunArgs) : mpirunArgs), ...(check ? ['--mca', daemonMark, mark] : [])],
-    variables: { ...portVariables(ports), ...(report && agentVariables(report, options, version)) },
+    variables,
   })
   let hasMpirun = true
   const world: World = {

@@ -73,6 +73,8 @@ function exported(env: NodeJS.ProcessEnv, extraArgs: readonly string[]): string[
 
 /** mpirun prints its own notices between lines of dashes. */
 const rule = /^-{20,}$/
+/** mpirun prints this if its ssh has started before mpirun could move it to its own process group. ssh has then done that itself. */
+const harmless = /Warning: setpgid\(.*failed in parent/
 const timeLimit = 'The user-provided time limit'
 const brokenLink = /mca_btl_tcp_frag_\w+: \w+ failed|MPI communication peer process has unexpectedly disconnected|opal_abort_delay is < 0/
 /** Time to wait for the pipes to close after mpirun has exited, in ms. */
@@ -183,6 +185,7 @@ export class Mpirun {
         this.#options.onExit?.(Number(index), Number(code))
         continue
       }
+      if (harmless.test(line)) continue
       // Open MPI 5 ends only the shells then, and waits for the workers.
       if (line.startsWith(timeLimit)) this.child.kill('SIGKILL')
       if (brokenLink.test(line)) this.#options.onBrokenLink?.()
