@@ -1,5 +1,5 @@
 /** Hosts that have only sshd get a kit, and every problem of a host gets one line. The tests build on each other. */
-import { existsSync, realpathSync } from 'node:fs'
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { skipsWithout } from '../skips-without.ts'
@@ -111,6 +111,14 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect((await doctor('--hosts b --remove-kits'))['b']).toContain('a run uses 1 kit')
     await hosts.output('a', 'kill $(cat pid)')
     expect(await running.ended).toMatchObject({ code: 130, stderr: expect.not.stringContaining('sending') })
+  })
+
+  it('fits a large table through these ports, which needs two starts of mpirun at once', async () => {
+    for (const host of hosts.names) await hosts.root(host, 'ip link delete dead')
+    await hosts.write('a', '/shared/table.csv', readFileSync(new URL('../../examples/customers.csv', import.meta.url)))
+    const fit = 'tutti fit /shared/table.csv --target stays --estimator logistic-regression --no-refit --json'
+    const printed = await hosts.output('a', `TUTTI_SCRATCH_ABOVE=1000 ${fit} --fabric mpi --workers 2 --hosts a,b --ports 50000-50030`)
+    expect(JSON.parse(printed).accuracy).toBeGreaterThan(0.6)
   })
 
   it.skipIf(skipsWithout('Open MPI 5', existsSync(openMpi5)))('sends Open MPI 5, too', async () => {

@@ -16,14 +16,11 @@ export function withoutAgent(mpirunArgs: readonly string[]): string[] {
   return mpirunArgs.filter((_, at) => !mpirunArgs.slice(Math.max(0, at - 1), at + 2).some((arg) => agentParameters.includes(arg)))
 }
 
-/** The variables of mpirun that select the agent and the network. @param version - The first line of `mpirun --version` */
+/** The variables of mpirun that select the agent. @param version - The first line of `mpirun --version` */
 export function agentVariables(report: HostReport, access: HostAccess, version: string): NodeJS.ProcessEnv {
   const isOld = Number(/\d+/.exec(version)) < 5
   const [launcher, runtime] = isOld ? ['OMPI_MCA_plm_rsh', 'OMPI_MCA_orte'] : ['PRTE_MCA_plm_ssh', 'PRTE_MCA_prte']
   const remote = report.hosts.filter(({ survey }) => survey !== undefined)
-  const { networks, omitsSome, driverNetworks } = report.network
-  const isOpen = (...layers: string[]): boolean =>
-    layers.every((layer) => mpiParameter(access, `${layer}_if_include`, `${layer}_if_exclude`) === undefined)
   const variables: NodeJS.ProcessEnv = {
     ...Object.fromEntries(agentParameters.flatMap((name) => [`OMPI_MCA_${name}`, `PRTE_MCA_${name}`]).map((name) => [name, undefined])),
     // mpirun splits this value at spaces, and each daemon crashes if its host lacks the program. So the script is in a variable.
@@ -37,9 +34,6 @@ export function agentVariables(report: HostReport, access: HostAccess, version: 
     [`${runtime}_leave_session_attached`]: '1',
     [`${runtime}_keep_fqdn_hostnames`]: '1',
   }
-  if (omitsSome && isOpen('btl_tcp')) variables['OMPI_MCA_btl_tcp_if_include'] = networks.join()
-  if (driverNetworks && networks.length > 0 && isOpen('oob_tcp', 'prte'))
-    variables[isOld ? 'OMPI_MCA_oob_tcp_if_include' : 'PRTE_MCA_prte_if_include'] = [...new Set([...driverNetworks, ...networks])].join()
   // All processes must choose the same layer, and a kit has only this one.
   if (remote.some(({ kit }) => kit) && (mpiParameter(access, 'pml') ?? '^').startsWith('^')) variables['OMPI_MCA_pml'] = 'ob1'
   return variables

@@ -8,7 +8,7 @@ import { accessOf, startsDaemons, usesSlurm } from '../hosts/host-access.ts'
 import { HostCheck, type HostReport } from '../hosts/host-check.ts'
 import { errorOfHosts } from '../hosts/host-problem.ts'
 import { agentVariables, plainName, withoutAgent } from '../hosts/launch-agent.ts'
-import { portVariables } from '../hosts/ports.ts'
+import { networkVariables } from '../hosts/network-variables.ts'
 import { forgetHosts, readyHosts } from '../hosts/ready-hosts.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
 import { Run } from '../launchers/run.ts'
@@ -152,7 +152,7 @@ async function startWorld(
   const numProcesses = options.workers / ranksPerProcess
   const everywhere = leavesThisHost(hosts, mpirunArgs)
   if (!everywhere) requireMemory(numProcesses * processBytes, `${numProcesses} processes`, machineMemory(), fewerProcesses)
-  const variables = { ...(await portVariables(ports)), ...(report && agentVariables(report, options, version)) }
+  const variables = { ...(await networkVariables(options, report?.network)), ...(report && agentVariables(report, options, version)) }
   const exits = new Map<number, number | undefined>()
   const onExit = (index: number, code?: number): void => {
     if (world.run.error !== undefined || world.run.unattached.length === 0) return
