@@ -184,6 +184,8 @@ it('permutationImportance', long, async () => {
       hosts: { value: ['localhost:2'], rejected: 'no effect' },
       mpirunArgs: { value: ['--oversubscribe'], rejected: 'no effect' },
       hostsFrom: { value: 'hosts.txt', rejected: 'this machine only' },
+      ports: { value: '50000-50100', rejected: 'no effect' },
+      kit: { value: false, rejected: 'no effect' },
       minWorkers: { value: 1, rejected: 'no effect' },
       restarts: { value: 1, same: 'only matters after a loss' },
     },

@@ -13,6 +13,7 @@ const emit = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
 it.each<[string, string, () => Promise<unknown>]>([
   ['a pipeline', 'mpirunArgs', () => new Pipeline(['auto', new GaussianNB()]).fit(rows, unused)],
   ['fit', 'mpirunArgs', () => fitSystem({ system: 'nb-sums', data: rows, ...unused })],
+  ['fit without hosts', 'ports', () => fitSystem({ system: 'nb-sums', data: rows, ports: '50000-50100' })],
   ['train', 'mpirunArgs', () => train({ ...network, data: rows, ...unused })],
   ['a stream', 'mpirunArgs', () => stream({ source: records, target: 'kind', ...unused })],
   ['a search', 'mpirunArgs', () => search().fit(rows, unused)],

@@ -89,6 +89,8 @@ it('stream', slow, async () => {
       hosts: { value: ['localhost:2'], rejected: /mpi/ },
       hostsFrom: { value: 'hosts.txt', rejected: /mpi/ },
       minWorkers: { value: 1, same: 'is only for hosts, as a warning says' },
+      ports: { value: '50000-50100', same: 'is only for hosts, as a warning says' },
+      kit: { value: false, same: 'is only for hosts, as a warning says' },
       restarts: { value: 1, same: 'only matters after a loss' },
       mpirunArgs: { value: ['--quiet'], same: 'is only for mpirun, as a warning says' },
     },

@@ -59,6 +59,8 @@ const own = {
 
 const limits = {
   hosts: spreading.hosts,
+  ports: spreading.ports,
+  kit: spreading.kit,
   network: spreading.network,
   ...ofCompare({
     threadsPerProcess: {},

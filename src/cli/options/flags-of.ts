@@ -16,6 +16,7 @@ interface FlagSpec {
   readonly doc?: string
   parse?(text: string): unknown
   readonly repeatable?: true
+  readonly negated?: true
   readonly path?: PathUse
 }
 

@@ -35,5 +35,5 @@ export function refuseAtSites(given: readonly string[], applying: readonly strin
       '--split: it does not apply with --group, because each site chooses its held-out rows (to keep the rows of a person together, each owner names that column in the rule person)',
     )
   const why = 'the sites are the workers, and their owners decide how their tables are read'
-  throw new ConfigError(`${flagOf(foreign)}: it does not apply with --group, because ${why} (leave it out)`)
+  throw new ConfigError(`${flagOf(foreign === 'kit' ? 'noKit' : foreign)}: it does not apply with --group, because ${why} (leave it out)`)
 }

@@ -28,6 +28,8 @@ import {
   repeatable,
 } from '../terminal/parse.ts'
 import { parseFault, parseHosts, parseNetwork, parsePartition, parseSchedule } from './parse-experiment.ts'
+import { workerOptionNames } from '../../base/worker-option-names.ts'
+import { parsePorts } from '../../fabric/hosts/ports.ts'
 
 /** One flag. */
 export interface RunOption {
@@ -39,6 +41,8 @@ export interface RunOption {
   parse(text: string): unknown
   /** May be given several times; the values form a list. */
   readonly repeatable?: true
+  /** The switch is `--no-NAME`, and sets the option to false. */
+  readonly negated?: true
   /** Present if the value may be a path. */
   readonly path?: PathUse
   /** Heading in the help. */
@@ -58,6 +62,11 @@ function parseMemory(text: string): number {
   const bytes = parseBytes(text)
   if (bytes >= 100_000) return bytes
   throw new ConfigError(`expected a size with its unit, such as 500MB or 2GB, got '${text}'`)
+}
+
+function parsePortRange(text: string): string {
+  parsePorts(text)
+  return text
 }
 
 const ofTrain = flagsOf<TrainSpec>(trainSpec)
@@ -178,8 +187,8 @@ const spreading = ofTrain({
   threadsPerProcess: {},
   hosts: { value: 'a:8,b:8', parse: parseHosts },
   hostsFrom: { path: { kind: 'input' }, value: 'file', parse: String },
-  ports: { value: 'first-last' },
-  kit: {},
+  ports: { value: 'first-last', parse: parsePortRange },
+  kit: { negated: true, doc: 'do not send Node, tutti, Open MPI and oneDNN to hosts that lack them' },
   minWorkers: {},
   restarts: {},
   memory: { value: 'bytes', takes: 'such as 2GB; larger data is read from the disk in passes', parse: parseMemory },
@@ -270,6 +279,12 @@ export const tableOf = (group: string, entries: Readonly<Record<string, Omit<Run
 /** The flags that `tutti compare` shares with `tutti run`. */
 export const sharedFlags = { rows, spreading, budget, training }
 
+/** The flags that say where workers run, for commands that do not train. */
+export const workerOptions: readonly RunOption[] = tableOf(
+  'Workers and fabric:',
+  Object.fromEntries(Object.entries(spreading).filter(([, { of }]) => workerOptionNames.some((name) => name === of))),
+)
+
 /** The flags for reading the user's table, in every command that reads one. */
 export const readingOptions: readonly RunOption[] = tableOf('Reading a table:', reading)
 
@@ -323,11 +338,13 @@ export const planOptions: readonly RunOption[] = [
 /** Adds the options to a command, under their headings. */
 export function addOptions(command: Command, options: readonly RunOption[]): Command {
   for (const option of options) {
-    const flag = `--${kebabCase(option.name)}`
+    const flag = `--${option.negated ? 'no-' : ''}${kebabCase(option.name)}`
     const made = new Option(option.value === undefined ? flag : `${flag} <${option.value}>`, option.doc).helpGroup(option.group)
     if (option.value !== undefined) made.argParser(parserOf(option))
     if (option.path) declarePath(made, option.path)
     command.addOption(made)
+    // commander gives it the default true, which would override a configuration file or a resumed run.
+    if (option.negated) delete command.opts()[option.name]
   }
   return command
 }

@@ -2,7 +2,7 @@
 import { withChosenWorkers } from '../../run/launch/auto-workers.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
 import { predictionCost } from './prediction-cost.ts'
-import { givenWorkers } from '../../run/launch/spread.ts'
+import { givenWorkers, warnOfUnusedAccess } from '../../run/launch/spread.ts'
 import { restartText } from '../../engine/records/run-outcome.ts'
 import { concatenate } from '../../base/memory/concatenate.ts'
 import { setImmediate } from 'node:timers/promises'
@@ -10,7 +10,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { type KnownOptions, kinds } from '../../base/option-checks.ts'
 import { fit, stateArray } from '../../run/fit.ts'
-import type { SpreadOptions } from '../../run/options/spec.ts'
+import type { WorkerOptions } from '../../run/options/spec.ts'
 import type { ExplainingId, Work } from '../../systems/explain/parts/explaining.ts'
 import { layoutOf, type RowLayout } from './aligned-rows.ts'
 import { encodersOf, modelBytes } from './model-bytes.ts'
@@ -18,13 +18,10 @@ import type { Explainable } from './model-outputs.ts'
 import { warn } from '../../base/warn.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import { needEncoders } from '../../data/preprocessing/embedding/sent-encoders.ts'
+import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 
 /** Where an explanation is computed. With more than one worker, or with a fabric, the workers divide the rows. */
-export interface WorkOptions
-  extends Pick<
-    SpreadOptions,
-    'workers' | 'fabric' | 'threadsPerProcess' | 'hosts' | 'hostsFrom' | 'minWorkers' | 'restarts' | 'mpirunArgs' | 'timeoutMs'
-  > {
+export interface WorkOptions extends WorkerOptions {
   /** Seed of the random numbers (default: 1). */
   readonly seed?: number
   /** Aborts the computation. */
@@ -35,15 +32,8 @@ export interface WorkOptions
 
 /** The rules of {@link WorkOptions}. */
 export const workOptions: KnownOptions = {
-  workers: spreadOptions.workers,
+  ...pickWorkerOptions(spreadOptions),
   fabric: kinds.text,
-  threadsPerProcess: kinds.count,
-  hosts: kinds.array,
-  hostsFrom: kinds.text,
-  minWorkers: kinds.count,
-  restarts: kinds.wholeNumber,
-  mpirunArgs: kinds.array,
-  timeoutMs: kinds.positive,
   seed: kinds.wholeNumber,
   signal: kinds.signal,
   onProgress: true,
@@ -72,6 +62,7 @@ export const usesWorkers = ({ workers = 1, fabric, hostsFrom, minWorkers }: Work
 
 /** Replaces `auto` with the number of workers for this many predictions of each row. */
 export function withWorkersFor<Options extends WorkOptions>(options: Options, model: Explainable, rows: Dataset, times: number): Options {
+  warnOfUnusedAccess(options)
   return withChosenWorkers(options, () => {
     const { seconds, bytes } = predictionCost(model, rows)
     // Each worker loads the code of the estimators and a copy of the model.

@@ -10,8 +10,9 @@ import { remoteKind } from '../../data/remote/remote-source.ts'
 import { findModelToUse, isPretrained } from '../../engine/records/find-model.ts'
 import { loadPretrained } from '../../nn/inference/load-pretrained.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
-import { workerOptionNames, type WorkerOptions } from './jobs/worker-options.ts'
+import type { WorkerOptions } from '../../run/options/spec.ts'
 import { type Opened, openAnswerer, openNetwork } from './open-answerer.ts'
+import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 
 interface PredictFileOptions extends WorkerOptions {
   /** The columns to copy in front of the predictions. */
@@ -28,7 +29,7 @@ interface PredictFileOptions extends WorkerOptions {
 const isColumnList = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(kinds.text.fits)
 
 const known = {
-  ...Object.fromEntries(workerOptionNames.map((name) => [name, spreadOptions[name]])),
+  ...pickWorkerOptions(spreadOptions),
   keep: { expected: "'all' or a list of column names", fits: (value: unknown) => value === 'all' || isColumnList(value) },
   probabilityOf: kinds.text,
   text: kinds.text,

@@ -24,6 +24,7 @@ import { planForecast } from './forecast-case.ts'
 import { isInMpiJob } from './run-case.ts'
 import { keyOf } from './stored-runs.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {
@@ -112,7 +113,7 @@ class CasePlanner {
   async plan(one: CompareCase): Promise<PlannedCase> {
     const { own, isLenient, isIgnored } = this.#planning
     const system = findSystem(one.system)
-    const { hosts: _, mpirunArgs: __, ...ofThisHost } = this.#spec
+    const { hosts: _, mpirunArgs: __, ports: ___, kit: ____, ...ofThisHost } = this.#spec
     const given = optionsOf(one, system, usesMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
     const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
     const emulated = one.emulate && emulationText(one.emulate)
@@ -186,11 +187,11 @@ function networkOn({ fabric, workers, threadsPerProcess }: CompareCase, network:
 
 function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
   const { workload: _, group: __, reach: ___, forecast: ____, emulate, network = spec.network, ...spread } = one
-  const { hosts, mpirunArgs, timeoutMs, reproducible, restarts, workerBatchSize } = spec
+  const { hosts, timeoutMs, reproducible, restarts, workerBatchSize } = spec
   const common = spec.systemOptions && optionsTakenBy(system, spec.systemOptions)
   const batch = workerBatchSize && { globalBatchSize: workerBatchSize * one.workers }
   return present({
-    ...{ hosts, mpirunArgs, timeoutMs, reproducible, restarts, ...spread, system },
+    ...{ hosts, ...accessOf(spec), timeoutMs, reproducible, restarts, ...spread, system },
     network: emulate ? undefined : networkOn(one, network),
     systemOptions: (common ?? one.systemOptions) && { ...common, ...one.systemOptions },
     train: (spec.train ?? batch ?? one.train) ? { ...spec.train, ...batch, ...one.train } : undefined,

@@ -21,8 +21,10 @@ import { baselineOf, tableGroup } from './entries.ts'
 import { type Missing, type PartFile, partsIn, slim, writePart } from './part-file.ts'
 import { identityOf, type Part, partGroups, partsOf } from './parts.ts'
 import { type Preset, suiteVersion } from './presets.ts'
+import { accessOf, type HostAccess } from '../../fabric/hosts/host-access.ts'
+import { warnOfUnusedAccess } from '../../run/launch/spread.ts'
 
-export interface SuiteSpec {
+export interface SuiteSpec extends Pick<HostAccess, 'ports' | 'kit'> {
   /** The default is that of the results in `out`, or `smoke`. */
   readonly preset?: Preset
   readonly out: string
@@ -67,6 +69,7 @@ function presetOf({ preset, out }: SuiteSpec): Preset {
 /** Yields each part when it has ended. @throws {AbortError} after it has saved the results so far */
 export async function* runSuite(spec: SuiteSpec, listeners: SuiteListeners = {}): AsyncGenerator<PartState> {
   const preset = presetOf(spec)
+  if (!spec.hosts) warnOfUnusedAccess(spec)
   if (spec.hosts && preset !== 'long')
     throw new ConfigError(`suite: the preset ${preset} runs on this machine — expected no hosts, or the preset long`)
   const selections = chosenParts(partsOf(preset), spec.parts).map((part) => ({ part, wanted: selected(part, spec) }))
@@ -150,7 +153,7 @@ async function runPart(
   const rules = { deadline, isSuite: true, wantsQuiet: !isUntimed, isWanted, isStale, isIgnored }
   const hosts = cases.every(({ group }) => group === tableGroup) && cases.some(({ fabric }) => fabric === 'mpi') ? spec.hosts : undefined
   try {
-    const comparison = { cases, out: join(out, 'runs', name), resume: true, retryFailed, ...present({ hosts }) }
+    const comparison = { cases, out: join(out, 'runs', name), resume: true, retryFailed, ...(hosts && { hosts, ...accessOf(spec) }) }
     await runComparison(comparison, { onProgress: listen, ...present({ signal }) }, rules)
   } finally {
     // A call that ends while it checks the cases knows nothing about the stored runs.

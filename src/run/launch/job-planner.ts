@@ -19,6 +19,8 @@ import type { Launched } from './assemble-record.ts'
 import { HostPool, type Placement } from './host-pool.ts'
 import type { Described } from './run-config.ts'
 import { hasLostTaskWorkers } from './start-workers.ts'
+import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import { warnOfUnusedAccess } from './spread.ts'
 
 export type JobSpec = SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number }
 
@@ -69,6 +71,7 @@ export class JobPlanner<Plan extends JobPlan> {
     this.pool = new HostPool(residentWorld() ? present({ workers: spec.workers }) : elastic)
     if (spec.minWorkers !== undefined && !this.pool.isElastic && !residentWorld())
       warn('minWorkers has no effect without hosts, because lost workers restart on this machine')
+    warnOfUnusedAccess(spec)
     this.#spec = spec
     this.#options = options
     this.#plan = plan
@@ -155,8 +158,9 @@ export class JobPlanner<Plan extends JobPlan> {
 }
 
 /** The pool reads these options before planning checks them. */
-function checkHostOptions({ fabric = 'threads', workers, minWorkers = 1, hosts, hostsFrom, threadsPerProcess, mpirunArgs }: JobSpec): void {
-  requireOptions('hosts', { workers, minWorkers, hosts, hostsFrom, threadsPerProcess, mpirunArgs }, spreadOptions)
+function checkHostOptions(spec: JobSpec): void {
+  requireOptions('hosts', pickWorkerOptions(spec), spreadOptions)
+  const { fabric = 'threads', workers, minWorkers = 1, hostsFrom } = spec
   if (hostsFrom !== undefined && (fabric === 'threads' || fabric === 'virtual'))
     throw new ConfigError(`hostsFrom: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
   const most = typeof workers === 'number' ? workers : hostsFrom === undefined ? 1 : Infinity

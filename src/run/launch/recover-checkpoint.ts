@@ -9,20 +9,21 @@ import { launch } from '../../fabric/launchers/index.ts'
 import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { accessOf, type HostAccess } from '../../fabric/hosts/host-access.ts'
 
 /** A host that has not started its process within this time is left out, in ms. */
 const startMs = 10_000
 
-interface Resumed {
+interface Resumed extends HostAccess {
   /** The run folder. */
   readonly resume?: string | undefined
   readonly hosts?: readonly string[] | undefined
   readonly hostsFrom?: unknown
-  readonly mpirunArgs?: readonly string[] | undefined
 }
 
 /** If the driver of the resumed run was lost, makes a checkpoint from the files that its workers left here or on their hosts. */
-export async function recoverCheckpoint({ resume, hosts, hostsFrom, mpirunArgs = [] }: Resumed, signal?: AbortSignal): Promise<void> {
+export async function recoverCheckpoint(options: Resumed, signal?: AbortSignal): Promise<void> {
+  const { resume, hosts, hostsFrom, mpirunArgs = [] } = options
   if (typeof resume !== 'string') return
   const dir = resolve(resume, 'checkpoint')
   const id = ownerOf(dir)
@@ -40,7 +41,7 @@ export async function recoverCheckpoint({ resume, hosts, hostsFrom, mpirunArgs =
         fabric: 'mpi',
         workers: 1,
         hosts: [host],
-        mpirunArgs,
+        ...accessOf(options),
         module: new URL('./rescue-module.js', import.meta.url),
         job,
         stopAtOnce: signal ? AbortSignal.any([signal, late.signal]) : late.signal,

@@ -9,7 +9,7 @@ import { nearestName } from '../../base/nearest-name.ts'
 import { requireOptions, shown } from '../../base/option-checks.ts'
 import type { RunConfig } from '../../engine/records/record.ts'
 import type { AnySystem } from '../../systems/define.ts'
-import type { SpreadOptions } from '../options/spec.ts'
+import type { SpreadOptions, WorkerOptions } from '../options/spec.ts'
 import { ownersOf } from '../owners.ts'
 
 /** The distribution of the workers over processes and threads. */
@@ -118,6 +118,14 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
     passes: options.passes === true,
     paradigm,
   }
+}
+
+/** Warns of the options for other hosts if there are none. */
+export function warnOfUnusedAccess(options: WorkerOptions): void {
+  const { fabric, hosts, hostsFrom, mpirunArgs } = options
+  const given = (['ports', 'kit'] as const).filter((name) => options[name] !== undefined)
+  if (given.length === 0 || (hosts ?? hostsFrom) !== undefined || (usesMpi(fabric) && leavesThisHost(hosts, mpirunArgs))) return
+  for (const name of given) warn(`${name} has no effect without hosts (name them, or leave the option out)`)
 }
 
 /** The option `memory` in bytes. @throws {ConfigError} if it is not a size */

@@ -16,7 +16,8 @@ import { Call, type CallLimits } from '../tasks/call.ts'
 import type { Settings } from '../tasks/messages.ts'
 import { awaitedResults, blockingResults } from '../tasks/run-call.ts'
 import { Scheduler } from '../tasks/scheduler.ts'
-import { givenWorkers, memoryOf, spreadOf } from './spread.ts'
+import { givenWorkers, memoryOf, spreadOf, warnOfUnusedAccess } from './spread.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
 
 /** The memory that allows one more thread. A thread with its split takes about half of it, and training needs the rest. */
 const bytesPerThread = 2 ** 28
@@ -37,6 +38,7 @@ const openLimits = new WeakMap<TaskWorkers, Set<Partial<CallLimits>>>()
  */
 export function startWorkers(options: SpreadOptions = {}): TaskWorkers {
   const { settings, isLocal } = settingsOf(options)
+  warnOfUnusedAccess(options)
   const isAlone = settings.fabric === 'virtual' || (settings.fabric === 'threads' && settings.workers! <= 1)
   // Threads cannot start from the sources or from a bundle.
   if (isAlone || !existsSync(new URL('../tasks/supervisor-thread.js', import.meta.url))) return callingThread
@@ -66,12 +68,12 @@ export const taskWorkerBytes = (): number => sumOf(withRows().map(({ memoryBytes
 export const hasLostTaskWorkers = ({ hosts }: SpreadOptions): boolean => withRows().some((scheduler) => scheduler.hadLossOn(hosts))
 
 function settingsOf(options: SpreadOptions): { readonly settings: Settings; readonly isLocal: boolean } {
-  const { threadsPerProcess, hostsFrom, minWorkers, restarts, mpirunArgs, timeoutMs } = options
+  const { threadsPerProcess, hostsFrom, minWorkers, restarts, timeoutMs } = options
   const hosts = options.hosts?.length ? options.hosts : undefined
   const given = givenWorkers(options)
   // The number of slots may not be divisible into equal processes.
   const fabric = options.fabric === 'hybrid' && (given ?? threadsPerProcess) === undefined ? 'mpi' : (options.fabric ?? 'threads')
-  const placed = { fabric, ...present({ threadsPerProcess, hosts, mpirunArgs, timeoutMs }) }
+  const placed = { fabric, ...accessOf(options), ...present({ threadsPerProcess, hosts, timeoutMs }) }
   const workers = given ?? numberOfSlots(placed)
   // With `hostsFrom`, the slots are not known yet.
   const { isLocal } = spreadOf(

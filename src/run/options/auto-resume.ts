@@ -6,11 +6,12 @@ import { warn } from '../../base/warn.ts'
 import { lockExpiresMs, readLock, requireUnlocked } from '../../engine/records/folder-lock.ts'
 import { recoverCheckpoint } from '../launch/recover-checkpoint.ts'
 import type { SpreadOptions } from './spec.ts'
+import type { WorkerOptionName } from '../../base/worker-option-names.ts'
 
 /** Marks options that `auto` has resumed. Unlike after a plain `resume`, a run that has converged then takes no further step. */
 export const repeated = Symbol('repeated')
 
-type Folders = Pick<SpreadOptions, 'out' | 'resume' | 'hosts' | 'mpirunArgs'>
+type Folders = Pick<SpreadOptions, 'out' | 'resume' | WorkerOptionName>
 
 /**
  * Whether a folder has a checkpoint, after the files that the workers of a lost driver saved have been collected.

@@ -16,6 +16,7 @@ import type { AugmentationSpec } from '../../engine/rows/augmentation.ts'
 import type { PartitionSpec, TrainSettings } from '../../engine/job/job.ts'
 import type { RunEvent } from './events.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { WorkerOptionName } from '../../base/worker-option-names.ts'
 
 /** The value of `system` or `workers` that leaves the choice to tutti. */
 export const automatic = 'auto'
@@ -73,6 +74,9 @@ export interface SpreadOptions {
   /** Seed of all random numbers. @default 1 */
   readonly seed?: WholeNumber
 }
+
+/** The options that say where workers run. */
+export type WorkerOptions = Pick<SpreadOptions, WorkerOptionName>
 
 /** Callbacks and cancellation. */
 export interface RunOptions {

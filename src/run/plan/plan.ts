@@ -23,6 +23,7 @@ import { workersOf } from '../launch/spread.ts'
 import { planTraining, type TrainPlan } from '../prepare/train-plan.ts'
 import { withFastestBackend } from '../prepare/backend.ts'
 import { type CostsOf, measureCosts, type MeasureOptions, type SpreadJob } from './measured-costs.ts'
+import { omitWorkerOptions } from '../../base/worker-option-names.ts'
 
 /** The options of `train` without `system`. `until` is optional. */
 export interface PlanSpec extends Omit<TrainSpec, 'system' | 'until' | 'costs'> {
@@ -135,11 +136,10 @@ export function trainsNetworks({ isSerial, runsPlans, kind, learns }: AnySystem)
 
 /** Plans the short job that is simulated for a system. @throws {ConfigError} if the system cannot train the model */
 export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, workers: number): TrainPlan {
-  const { fabric, hosts, threadsPerProcess, mpirunArgs, network, faults, out, overwrite, resume, systemOptions, ...others } = spec
-  const { restarts, minWorkers, hostsFrom, ...learned } = others
+  const { fabric, network, faults, out, overwrite, resume, systemOptions, ...others } = spec
   const until = { ...(spec.until?.metric === undefined ? {} : { metric: spec.until.metric }), steps: simulatedSteps }
   const own = {
-    ...learned,
+    ...omitWorkerOptions(others),
     system,
     workers,
     until,

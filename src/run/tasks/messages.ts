@@ -7,13 +7,10 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { TaskAddress } from '../../data/splits/task.ts'
-import type { SpreadOptions } from '../options/spec.ts'
+import type { WorkerOptions } from '../options/spec.ts'
 
 /** The options that say where task workers run. */
-export type Settings = Pick<
-  SpreadOptions,
-  'fabric' | 'threadsPerProcess' | 'hosts' | 'hostsFrom' | 'minWorkers' | 'restarts' | 'mpirunArgs' | 'timeoutMs'
-> & { readonly workers?: number }
+export type Settings = Omit<WorkerOptions, 'workers'> & { readonly workers?: number }
 
 /** Inputs, items and results are serialised, so that they behave alike on all fabrics. */
 export type ToWorker =

@@ -6,6 +6,7 @@ import { launch } from '../../fabric/launchers/index.ts'
 import { HostPool, type Placement } from '../launch/host-pool.ts'
 import { spreadOf } from '../launch/spread.ts'
 import { type Crew, type FromWorker, type SupervisorData, sendUp, type ToWorker } from './messages.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
 
 /** Task workers under one mpirun. MPI ends all of them if one is lost, and the next start uses the hosts that still respond. */
 export class MpiCrew implements Crew {
@@ -46,13 +47,13 @@ export class MpiCrew implements Crew {
 
   async #launch(placement: Placement | undefined): Promise<void> {
     const settings = { ...this.#data.settings, ...placement }
-    const { fabric = 'mpi', hosts, mpirunArgs, timeoutMs, restarts } = settings
+    const { fabric = 'mpi', hosts, timeoutMs, restarts } = settings
     const { workers, threadsPerProcess, isLocal } = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
     const firstId = this.#numStarted
     const relays = Array.from({ length: workers }, () => new Relay(this.#numStarted++))
     sendUp(this.#data, { type: 'started', workers: relays.map(({ id, farPort }) => ({ id, port: farPort })) })
     const { error, loss } = await launch({
-      ...{ fabric, workers, threadsPerProcess, ...present({ hosts, mpirunArgs, timeoutMs }) },
+      ...{ fabric, workers, threadsPerProcess, ...accessOf(settings), ...present({ hosts, timeoutMs }) },
       module: new URL('./task-rank.js', import.meta.url),
       job: { firstId, threadsPerProcess, isLocal },
       survives: restarts !== 0,

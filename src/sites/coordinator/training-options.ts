@@ -9,10 +9,12 @@ import type { Training } from '../shared/training.ts'
 import type { RecordSpec } from './launch-sites.ts'
 import { isLegacyRun } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
+import { workerOptionNames } from '../../base/worker-option-names.ts'
 
 /** The sites are the workers, and their owners set their limits. Scores come from the method `score` of the table. */
 const foreignOptions = [
-  ...['workers', 'fabric', 'threadsPerProcess', 'hosts', 'hostsFrom', 'minWorkers', 'mpirunArgs', 'network', 'faults', 'partition'],
+  ...workerOptionNames.filter((name) => name !== 'restarts' && name !== 'timeoutMs'),
+  ...['network', 'faults', 'partition'],
   ...['memory', 'passes', 'intraOpThreads', 'driver', 'backend', 'precision', 'costs', 'microBatches', 'lastBatch', 'warmUpSteps'],
   ...['validation', 'earlyStopping', 'keepBest', 'evaluateEvery', 'augmentation'],
 ]

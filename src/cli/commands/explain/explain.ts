@@ -8,7 +8,7 @@ import type { AddCommand } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
-import { addOptions, runOptions } from '../../options/run-options.ts'
+import { addOptions, workerOptions } from '../../options/run-options.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 
 /** The flags of `tutti explain`. */
@@ -76,7 +76,7 @@ export const addExplain: AddCommand = (program, context) => {
     )
   addOptions(
     command,
-    runOptions.filter(({ name }) => ['hosts', 'hostsFrom', 'minWorkers', 'restarts', 'mpirunArg'].includes(name)),
+    workerOptions.filter(({ name }) => name !== 'workers' && name !== 'fabric'),
   )
   addReadingFlags(command)
     .option('--json', 'print one JSON document')

@@ -1,7 +1,4 @@
-import { workerOptionNames } from '../../../estimators/predict/jobs/worker-options.ts'
-import { type RunOption, runOptions } from '../../options/run-options.ts'
-
-const names: readonly string[] = [...workerOptionNames, 'mpirunArg']
+import { type RunOption, workerOptions } from '../../options/run-options.ts'
 
 const docs: Readonly<Record<string, string>> = {
   workers: 'number of workers (default: all slots of the hosts, or all cores for a large input)',
@@ -10,6 +7,4 @@ const docs: Readonly<Record<string, string>> = {
 }
 
 /** The flags of `tutti predict` and `tutti evaluate` that say where the rows are predicted. */
-export const workerFlags: readonly RunOption[] = runOptions
-  .filter(({ name }) => names.includes(name))
-  .map((option) => ({ ...option, doc: docs[option.name] ?? option.doc }))
+export const workerFlags: readonly RunOption[] = workerOptions.map((option) => ({ ...option, doc: docs[option.name] ?? option.doc }))

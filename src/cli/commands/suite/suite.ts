@@ -11,6 +11,7 @@ import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { argument, numberIn, parseList, parseOneOf } from '../../terminal/parse.ts'
 import { CompareDisplay } from '../compare/compare-display.ts'
 import { formatFlag } from '../compare/format-flag.ts'
+import { addOptions, tableOf, sharedFlags } from '../../options/run-options.ts'
 
 const examples = `
 Examples:
@@ -53,7 +54,8 @@ export const addSuite: AddCommand = (program, context) => {
 
 function addRun(suite: Command, context: CommandContext): void {
   const list = argument(parseList)
-  suite
+  const { ports, kit } = sharedFlags.spreading
+  const running = suite
     .command('run')
     .description('Runs the cases of a preset that have no result in the folder yet, and then writes the report.')
     .option('--preset <name>', `${presets.join(', ')} (default: that of the folder, or smoke)`, argument(parseOneOf(presets)))
@@ -66,6 +68,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .option('--retry-noisy', 'also repeat the runs during which the machine was busy or slow')
     .option('--minutes <n>', 'start no further run after this time', numberIn({ above: 0 }))
     .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
+  addOptions(running, tableOf('Options:', { ports, kit }))
     .option('--dry-run', 'list the runs that are missing, with their estimated time')
     .option('--json', 'print one JSON document: results.json, or the missing runs of --dry-run')
     .action((flags: RunFlags) => run(flags, context))

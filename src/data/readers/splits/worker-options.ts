@@ -7,6 +7,7 @@ import type { ReaderId } from '../index.ts'
 import * as files from '../read-file.ts'
 import { textList } from '../reader.ts'
 import { tableWorkers } from './table-workers.ts'
+import type { WorkerOptionName } from '../../../base/worker-option-names.ts'
 
 /** The workers that read a large table and keep its rows. The options mean the same as those of `fit`. */
 export interface WorkerOptions {
@@ -21,11 +22,13 @@ export interface WorkerOptions {
   readonly minWorkers?: number
   readonly restarts?: number
   readonly mpirunArgs?: readonly string[]
+  readonly ports?: string
+  readonly kit?: boolean
   readonly memory?: number | string
   readonly timeoutMs?: number
 }
 
-const known: KnownOptions = {
+const known: Record<WorkerOptionName | 'memory', KnownOptions[string]> = {
   workers: { expected: "an integer of at least 1, or 'auto'", fits: (value) => value === 'auto' || kinds.count.fits(value) },
   fabric: oneOf('virtual', 'threads', 'mpi', 'hybrid'),
   threadsPerProcess: kinds.count,
@@ -34,6 +37,8 @@ const known: KnownOptions = {
   minWorkers: kinds.count,
   restarts: kinds.wholeNumber,
   mpirunArgs: kinds.array,
+  ports: kinds.text,
+  kit: kinds.flag,
   memory: true,
   timeoutMs: kinds.positive,
 }

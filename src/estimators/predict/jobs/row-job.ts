@@ -17,7 +17,7 @@ import { DecidedFormats } from './decided-formats.ts'
 import { sentBlock } from './sent-block.ts'
 import { offerModel } from './sent-model.ts'
 import type { Source } from './sources.ts'
-import type { WorkerOptions } from './worker-options.ts'
+import type { WorkerOptions } from '../../../run/options/spec.ts'
 
 export interface JobProgress {
   /** `scan` is a pass before the predictions, which finds types or targets. */
