@@ -2,6 +2,7 @@ import { warn } from '../base/warn.ts'
 import { type AutoOptions, choosesWorkers, fastestWorkers, mayBeFewer, mostWorkers } from '../run/launch/auto-workers.ts'
 import { workersFor, workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'
+import { choosesOnHosts } from '../fabric/host-choice.ts'
 
 /**
  * Limits the workers to the number of parts of a fit, because further ones would have no work. A number is not limited if the caller sets a
@@ -9,10 +10,10 @@ import type { FitOptions } from './estimator.ts'
  * @param why - The warning for a user who asks for more
  */
 export function atMostWorkers(most: number, how: FitOptions & AutoOptions, why?: string): FitOptions & AutoOptions {
-  const isOpen = [how.fabric, how.system, how.partition, how.faults, how.network, how.hosts, how.threadsPerProcess].every(
+  const isOpen = [how.fabric, how.system, how.partition, how.faults, how.network, how.hosts, how.hostsFrom, how.threadsPerProcess].every(
     (each) => each === undefined,
   )
-  const isChosen = how.workers === 'auto' || (isOpen && workersOf(how) === how[mostWorkers])
+  const isChosen = how.workers === 'auto' || choosesOnHosts(how) || (isOpen && workersOf(how) === how[mostWorkers])
   if (isChosen) return { ...how, workers: 'auto', [mostWorkers]: Math.min(most, how[mostWorkers] ?? most) }
   if (why && workersOf(how) > most) warn(why)
   return isOpen && workersOf(how) > 1 ? { ...how, workers: Math.min(most, workersOf(how)), [mayBeFewer]: true } : how
@@ -20,7 +21,7 @@ export function atMostWorkers(most: number, how: FitOptions & AutoOptions, why?:
 
 /** The options for one of several fits that run at the same time. */
 export const withShare = (workers: number, how: FitOptions): FitOptions =>
-  how.workers === 'auto' ? atMostWorkers(workers, how) : { ...how, ...workersFor(how, workers) }
+  how.workers === 'auto' && !choosesOnHosts(how) ? atMostWorkers(workers, how) : { ...how, ...workersFor(how, workers) }
 
 /** The workers for independent fits of any model. `auto` assumes the cost of a small forest. */
 export function workersForFits(how: FitOptions, fits: number, rows: number): number {

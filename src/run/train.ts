@@ -1,6 +1,7 @@
 import { present } from '../base/present.ts'
-import { onChosenWorkers } from './launch/auto-workers.ts'
+import { onChosenWorkers, type AutoOptions, usefulWorkers } from './launch/auto-workers.ts'
 import { trainingSize } from '../systems/job-sizes.ts'
+import { findSystem } from '../systems/index.ts'
 import { frameRows } from '../engine/buffers/buffers.ts'
 import { countBytes } from '../base/memory/allocate.ts'
 import { layOutFlat, layOutShared } from '../engine/trainer/rank-memory.ts'
@@ -28,12 +29,13 @@ import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './agents
 import { ownersOf } from './owners.ts'
 import { measureCosts, type MeasureOptions } from './plan/measured-costs.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
-import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
+import { planTraining, prepareModelAndRows, recipeOf, type TrainPlan } from './prepare/train-plan.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 import { assembleModel, bestModel, type TrainRun, trainRunOf } from './train-result.ts'
 import { keepPrepared, shareOutPasses } from './prepare/use-workers.ts'
+import { choosesOnHosts } from '../fabric/host-choice.ts'
 
 export type { TrainRun }
 
@@ -55,7 +57,18 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
   using _ = keepRows(prepared.rows)
   using _kept = keepPrepared(prepared.rows, spec, options.signal)
   const sizeOf = () => trainingSize(prepared)
-  return await onChosenWorkers(spec, sizeOf, (chosen) => trainPrepared(chosen, prepared, options))
+  return await onChosenWorkers(withBatchLimit(spec), sizeOf, (chosen) => trainPrepared(chosen, prepared, options))
+}
+
+/** With fewer rows of a batch, a worker would do little but communicate. */
+const leastBatchRows = 4
+
+/** Limits the workers that tutti chooses on hosts, unless the system scales the batch with them. */
+function withBatchLimit(spec: TrainSpec): TrainSpec & AutoOptions {
+  if (!choosesOnHosts(spec)) return spec
+  const system = findSystem(spec.system ?? 'bsp')
+  if (system.kind === 'deep' && system.recipe) return spec
+  return { ...spec, [usefulWorkers]: recipeOf({}, spec, {}, 1).globalBatchSize / leastBatchRows }
 }
 
 async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepareModelAndRows>, options: RunOptions): Promise<TrainRun> {

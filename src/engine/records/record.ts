@@ -70,7 +70,13 @@ export const anySteps = 1e9
 export interface Preflight {
   readonly ranks: number
   readonly threads: number
-  /** Expected peak memory of all processes on the driver's host. */
+  /** Present on `mpi` and `hybrid`. */
+  readonly processes?: number
+  /** The number of hosts with workers, if a host list says so. */
+  readonly numHosts?: number
+  /** The host whose memory is scarcest (default: the driver's). */
+  readonly host?: string
+  /** Expected peak memory of all processes on that host. */
   readonly memoryBytes: number
   /** The part of it that grows with the number of rows. */
   readonly rowBytes?: number

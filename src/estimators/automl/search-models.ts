@@ -46,6 +46,9 @@ import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { workersOfRows } from '../../data/splits/holders.ts'
 import type { Workflow } from '../workflow/workflow.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { fabricOf, allocationOf } from '../../fabric/host-choice.ts'
+import { slotsOf } from '../../run/launch/share-out.ts'
+import { expectedWorkers } from '../../run/launch/check-hosts-of.ts'
 
 /** Options of a search, in addition to those for the workers and the record. */
 export interface SearchOptions {
@@ -146,7 +149,7 @@ export function planSearch(
   if (!isLarge) return plan
   const workers = workersOfRows(parts.train)
   const refitWorkers = workers?.isLocal === false ? workers.count : request.workers
-  const startSeconds = usesMpi(options.fabric) ? mpiStartSeconds : 0
+  const startSeconds = usesMpi(fabricOf(options)) ? mpiStartSeconds : 0
   return {
     ...plan,
     large: { spentSeconds: clock.seconds, startSeconds, refitRows, refitWorkers, scoredRows: (parts.test ?? parts.train).rows },
@@ -263,13 +266,15 @@ export function relativeWeights(weights: Float64Array): Float64Array {
 }
 
 /** The number of workers that run trials (default: one per core). */
-export const searchWorkers = (how: SpreadOptions): number => givenWorkers(how) ?? availableCores()
+export const searchWorkers = (how: SpreadOptions): number => expectedWorkers(how) ?? availableCores()
 
-/** Without a number of workers, a search uses all those that have the rows of its table on other hosts. */
+/** Without a number of workers, a search uses all those that have the rows of its table on other hosts, or all slots of an allocation. */
 export function withHostWorkers<Options extends SpreadOptions>(how: Options, table: Dataset): Options {
   const holders = workersOfRows(table)
   const isOpen = (givenWorkers(how) ?? how.hostsFrom) === undefined && usesMpi(how.fabric)
-  return isOpen && holders?.isLocal === false ? { ...how, workers: holders.count } : how
+  if (!isOpen) return how
+  const workers = holders?.isLocal === false ? holders.count : slotsOf(allocationOf(how))
+  return workers > 0 ? { ...how, workers } : how
 }
 
 /** Checks the options that depend on the task. */

@@ -13,6 +13,7 @@ import { fit, type FitSpec } from '../../run/fit.ts'
 import { run as runOptions, spreadOptions } from '../../run/options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import { findSystem } from '../../systems/index.ts'
+import { hasOpenWorkers } from '../../fabric/host-choice.ts'
 
 /** Options of {@link matmul}. `system` is `mm-summa` (default), `mm-cannon` or `mm-25d`. */
 export type MatmulOptions = SpreadOptions & RunOptions & Pick<FitSpec, 'checkpointEverySeconds'>
@@ -50,7 +51,7 @@ export async function matmul(a: Rows, b: Rows, options: MatmulOptions = {}): Pro
     throw new ConfigError(`matmul: a product of ${m} × ${n} is too small — expected at most ${m + n} workers, got ${options.workers}`)
   const systemOptions = { ...options.systemOptions, leftRows: m }
   // No system takes more steps than there are columns of `a`, or workers.
-  const maxSteps = k + (givenWorkers(options) ?? (options.workers ? m + n : 1))
+  const maxSteps = k + (givenWorkers(options) ?? (options.workers || hasOpenWorkers(options) ? m + n : 1))
   const { state, ofRows: _, ...run } = await fit({ ...options, system, systemOptions, maxSteps, data: stacked(left, right) }, options)
   if (state['product']) return { values: state['product'].values as Product['values'], rows: m, columns: n, run }
   const advice = run.summary.checkpoint === undefined ? 'set out to make the next run resumable' : 'resume continues it'

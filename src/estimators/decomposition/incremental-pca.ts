@@ -8,6 +8,7 @@ import { type Components, stateOfComponents } from '../../systems/decomposition/
 import { kinds } from '../../base/option-checks.ts'
 import type { Rows, Target } from '../matrix.ts'
 import { Decomposition } from './decomposition.ts'
+import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 
 /** Options of {@link IncrementalPCA}, with scikit-learn's names and meanings. */
 export interface IncrementalPCAOptions {
@@ -50,7 +51,11 @@ export class IncrementalPCA extends Decomposition<IncrementalPCAOptions> {
     const update = async (data: Dataset, before: Components | undefined, how: FitOptions) => {
       const d = widthOf(data)
       const isSmall = (data.rows + d) * d ** 2 < fewProducts && how.workers === undefined
-      const run = await this.learn(data, this.#planOf(data, data.rows, before), isSmall ? { fabric: 'virtual', ...how } : how)
+      const run = await this.learn(
+        data,
+        this.#planOf(data, data.rows, before),
+        isSmall && !hasOnlyHosts(how) ? { fabric: 'virtual', ...how } : how,
+      )
       if (run.summary.status !== 'done') throwIfAborted(how.signal)
       return { model: this.form.from(run.state), run }
     }

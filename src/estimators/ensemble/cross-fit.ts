@@ -16,6 +16,7 @@ import { type Fold, KFold } from '../model-selection/folds.ts'
 import type { GroupedFitOptions } from '../model-selection/groups.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { ask, fitMember, type Method } from './members.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
 
 type Folds = readonly Fold[]
 
@@ -87,9 +88,9 @@ export async function fitEach(
 }
 
 function lanesAfter(first: Member, data: Dataset, how: FitOptions): number {
-  const { workers, fabric = 'threads', system, memory } = how
+  const { workers, system, memory } = how
   const run = first instanceof Estimator && !(first instanceof MetaEstimator) && first.lastRun
-  if (!run || typeof workers !== 'number' || workers === 1 || fabric !== 'threads' || system || memory) return 1
+  if (!run || typeof workers !== 'number' || workers === 1 || fabricOf(how) !== 'threads' || system || memory) return 1
   // A system has a size only if its result does not depend on the workers.
   const size = choosesWorkers({ ...how, workers: 'auto' }) && fitSize({ ...run.config, data, maxSteps: run.summary.steps })
   return size && size.seconds < shortFitSeconds ? workers : 1

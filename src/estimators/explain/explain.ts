@@ -1,4 +1,3 @@
-import { givenWorkers } from '../../run/launch/spread.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { RawRows } from '../pipeline.ts'
@@ -23,6 +22,8 @@ import type { Importance } from './permutation-importance.ts'
 import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
 import { chooseMethod, headLength, meanSizes, type Method, methodNames, splitRows } from './split-rows.ts'
 import { answerer, notesFor } from '../../nn/inference/answerer.ts'
+import { hasOnlyHosts } from '../../fabric/host-choice.ts'
+import { checkHostsOf, expectedWorkers } from '../../run/launch/check-hosts-of.ts'
 
 /** Options of {@link explain}. */
 export interface ExplainOptions extends WorkOptions {
@@ -124,7 +125,8 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
 
   let results: Float64Array
   const how = withWorkersFor(options, model, aligned, suited.isSlow ? maxEvaluations : background.rows)
-  const rowsPerStep = (suited.isSlow ? 1 : fastRows) * (givenWorkers(how) ?? 1)
+  if (hasOnlyHosts(how)) await checkHostsOf(how, how.signal)
+  const rowsPerStep = (suited.isSlow ? 1 : fastRows) * (expectedWorkers(how) ?? 1)
   // Sending a linear model's rows to workers takes longer than explaining them.
   if (usesWorkers(how) && method !== 'linear') {
     const systemOptions = { rowsPerStep, background: background.rows, ...(suited.isSlow && { evaluations: maxEvaluations }) }

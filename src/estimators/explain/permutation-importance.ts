@@ -69,7 +69,7 @@ export async function importanceOf(
   const { maxSamples = 2000, nRepeats = 3, seed = 1 } = options
   checkOptions(who, options, known)
   throwIfAborted(signalOf(who, options))
-  const unused = (['hosts', 'mpirunArgs', 'threadsPerProcess'] as const).find((name) => options[name] !== undefined)
+  const unused = (['mpirunArgs', 'threadsPerProcess'] as const).find((name) => options[name] !== undefined)
   if (unused && !usesWorkers(options)) warn(`${who}: ${unused} has no effect without workers (set workers and fabric)`)
   const evenly = (): Int32Array => Int32Array.from({ length: maxSamples }, (_, i) => Math.floor((i * rows.rows) / maxSamples))
   const some = rows.rows > maxSamples ? take(rows, evenly()) : rows

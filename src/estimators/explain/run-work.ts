@@ -1,5 +1,5 @@
 /** Runs the computation of an explanation, on this thread or on workers. */
-import { withChosenWorkers } from '../../run/launch/auto-workers.ts'
+import { withChosenWorkers, mostWorkers } from '../../run/launch/auto-workers.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
 import { predictionCost } from './prediction-cost.ts'
 import { givenWorkers, warnOfUnusedAccess } from '../../run/launch/spread.ts'
@@ -19,8 +19,9 @@ import { warn } from '../../base/warn.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import { needEncoders } from '../../data/preprocessing/embedding/sent-encoders.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import { choosesOnHosts } from '../../fabric/host-choice.ts'
 
-/** Where an explanation is computed. With more than one worker, or with a fabric, the workers divide the rows. */
+/** Where an explanation is computed. With more than one worker, a fabric or hosts, the workers divide the rows. */
 export interface WorkOptions extends WorkerOptions {
   /** Seed of the random numbers (default: 1). */
   readonly seed?: number
@@ -57,8 +58,8 @@ export interface WorkRun<Details> {
 }
 
 /** Whether the options ask for a run on workers. */
-export const usesWorkers = ({ workers = 1, fabric, hostsFrom, minWorkers }: WorkOptions): boolean =>
-  (workers !== 'auto' && workers > 1) || (fabric ?? hostsFrom ?? minWorkers) !== undefined
+export const usesWorkers = ({ workers = 1, fabric, hosts, hostsFrom, minWorkers }: WorkOptions): boolean =>
+  (workers !== 'auto' && workers > 1) || (fabric ?? hosts ?? hostsFrom ?? minWorkers) !== undefined
 
 /** Replaces `auto` with the number of workers for this many predictions of each row. */
 export function withWorkersFor<Options extends WorkOptions>(options: Options, model: Explainable, rows: Dataset, times: number): Options {
@@ -102,7 +103,7 @@ export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: numbe
       // A step of a slow model can take minutes, and the other workers wait for it.
       timeoutMs: 3_600_000,
       ...Object.fromEntries(spread.filter(([, value]) => value !== undefined)),
-      workers: Math.min(workers, rows.rows),
+      ...(choosesOnHosts(options) ? { [mostWorkers]: rows.rows } : { workers: Math.min(workers, rows.rows) }),
       ...(minWorkers !== undefined && { minWorkers: Math.min(minWorkers, rows.rows) }),
       system,
       systemOptions,

@@ -16,6 +16,7 @@ import { runConfig } from '../../run/launch/run-config.ts'
 import { givenWorkers, spreadOf } from '../../run/launch/spread.ts'
 import { fitStateFile } from '../workflow/fit-state.ts'
 import { type ForecastOptions, forecastChecks } from './forecast-options.ts'
+import { expectedWorkers } from '../../run/launch/check-hosts-of.ts'
 
 const hashOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex')
 
@@ -122,7 +123,10 @@ function configOf(table: Dataset, given: ForecastOptions, metric: string): RunCo
   const described = {
     ...{ system: 'forecast', systemOptions: {}, workload, rows: table.rows, options, metric: { name: metric, better: 'lower' } as const },
     ...{ samplesPerStep: undefined, steps: anySteps, bytesPerStep: 0, memoryBytes: process.memoryUsage.rss() },
-    spread: spreadOf({ ...given, workers: givenWorkers(given) ?? given.threadsPerProcess ?? 1 }, { id: 'forecast', fabrics: fabricNames }),
+    spread: spreadOf(
+      { ...given, workers: givenWorkers(given) ?? given.threadsPerProcess ?? expectedWorkers(given) ?? 1 },
+      { id: 'forecast', fabrics: fabricNames },
+    ),
   }
   return runConfig(job, described, new Date(), installedVersions())
 }

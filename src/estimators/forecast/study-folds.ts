@@ -14,6 +14,7 @@ import { outlooks } from './outlook.ts'
 import { type Frame, type Past, pastUntil, type Series } from './past.ts'
 import { type Study, studySeries, type Task } from './study.ts'
 import type { Fold } from './windows.ts'
+import { fabricOf, choosesOnHosts } from '../../fabric/host-choice.ts'
 
 /** Computes the outlooks of all windows. @returns for each fold, the adjusted series up to its cutoff */
 export async function studyFolds(all: readonly Series[], folds: readonly Fold[], frame: Frame, options: ContestOptions): Promise<Past[][]> {
@@ -44,12 +45,13 @@ async function studyAll(tasks: readonly Task[], frame: Frame, options: ContestOp
 }
 
 function workersFor(tasks: readonly Task[], options: ContestOptions): TaskWorkers {
+  if (choosesOnHosts(options)) return tasks.length > 1 ? startWorkers(options) : callingThread
   const seconds = sumOf(tasks.map(({ series, origins }) => (origins.length + 1) * (1e-4 + 4e-6 * Math.min(series.values.length, 1000))))
   // Each worker compiles the code again, and gets a copy of the series.
   const size = { seconds, syncSeconds: 0.4, parts: tasks.length }
   const workers = options.workers === 'auto' ? fastestWorkers(options, size) : workersOf(options)
   if (Math.min(workers, tasks.length) <= 1) return callingThread
-  if (usesMpi(options.fabric)) return startWorkers({ ...options, workers })
+  if (usesMpi(fabricOf(options))) return startWorkers({ ...options, workers })
   const { threadsPerProcess: _, ...others } = options
   return startWorkers({ ...others, workers: Math.min(workers, availableCores(), tasks.length) })
 }

@@ -23,6 +23,7 @@ import { requireSquares } from '../require-squares.ts'
 import { planForSystem } from './plan-for-system.ts'
 import { isFederated } from '../federated.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { fabricOf, choosesOnHosts } from '../../fabric/host-choice.ts'
 
 /** Coefficients `[outputs, d]` (`[d]` for regression), intercepts `[outputs]`, and the arrays from which `partialFit` continues. */
 export interface Linear extends State {
@@ -40,7 +41,7 @@ const savedArrays = new Set(['coef', 'intercept', 'nextStep', 'lastCoef', 'lastI
 
 /** Whether several processes learn from a dataset that is too large for each of them to load. */
 export function isLargeOnProcesses({ features }: Dataset, how: FitOptions): boolean {
-  if (!usesMpi(how.fabric) || (how.workers ?? 1) === 1) return false
+  if (!usesMpi(fabricOf(how)) || ((how.workers ?? 1) === 1 && !choosesOnHosts(how))) return false
   return lazyOf(features) !== undefined || (sparseOf(features) ?? features).values.byteLength > mostBytesInMemory()
 }
 
@@ -148,7 +149,7 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     requireSquares(this.constructor.name, data)
     const plan = planForSystem(this, own, data, how)
     const { classWeight } = this.options as { readonly classWeight: ClassWeight }
-    const rows = usesMpi(how.fabric) || how.passes || ownersOf(data) ? data : thinRows(data)
+    const rows = usesMpi(fabricOf(how)) || how.passes || ownersOf(data) ? data : thinRows(data)
     if (classWeight === 'none') return super.learn(rows, plan, how)
     const weighted = withClassWeight(this.constructor.name, data, classWeight, how, this.balances)
     if (!this.isOneAgainstRest || data.classes!.length === 2) return super.learn(rows, plan, weighted)

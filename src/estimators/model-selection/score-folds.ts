@@ -8,6 +8,7 @@ import { inLanes } from './in-lanes.ts'
 import { pick, pickRows } from './rows.ts'
 import type { AnyModel, Scorer } from './scoring.ts'
 import { talliedScores } from './tallied-scores.ts'
+import { hasOnlyHosts, fabricOf } from '../../fabric/host-choice.ts'
 
 /** The result of one model on one fold. */
 export interface FoldScore {
@@ -44,10 +45,11 @@ export interface FoldRun {
  * @throws the error of the first fit that fails; the other fits are aborted
  */
 export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[]> {
-  const { fabric = 'threads', signal, ...others } = how
+  const { signal, ...others } = how
+  const fabric = fabricOf(how)
   const workers = workersForFits(how, folds.length, 'train' in folds[0] ? folds[0].train.rows : folds[0][0].length)
   const atOnce = fabric === 'threads' ? Math.min(workers, folds.length) : 1
-  const each = withShare(Math.floor(workers / atOnce), { ...others, fabric })
+  const each = withShare(Math.floor(workers / atOnce), hasOnlyHosts(how) ? others : { ...others, fabric })
   const scores: FoldScore[] = []
   let done = 0
   await inLanes(folds, { lanes: atOnce, signal }, async (rows, stop, fold) => {

@@ -24,6 +24,7 @@ import type { F64 } from '../../base/memory/dtype.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { warn } from '../../base/warn.ts'
 import { RunningPreparation } from '../../systems/streams/parts/running-preparation.ts'
+import { choosesOnHosts } from '../../fabric/host-choice.ts'
 
 /** Options of {@link HoeffdingTreeClassifier}, with river's names and defaults. */
 export interface HoeffdingTreeClassifierOptions {
@@ -103,7 +104,8 @@ export class HoeffdingTreeClassifier extends Classifier<HoeffdingTreeClassifierO
     // One worker uses another system, whose checkpoint several workers cannot resume.
     const parts = savedWorkers(how) ?? Math.min(widthOf(data), data.rows)
     const limited = withChosenWorkers(atMostWorkers(parts, how), () => fitSize({ system: how.system ?? 'st-vht', data }))
-    const run = await super.learn(data, workersOf(limited) > 1 ? { ...plan, system: 'st-vht' } : plan, limited)
+    const isDivided = (choosesOnHosts(limited) ? parts : workersOf(limited)) > 1
+    const run = await super.learn(data, isDivided ? { ...plan, system: 'st-vht' } : plan, limited)
     if (run.summary.status !== 'done') return run
     this.#watch = new ExtremeWatch(this.#nominalColumns(data), data.featureNames)
     for (const { first, values } of blocksOf(data)) this.#watch.check(values, first)

@@ -50,6 +50,7 @@ import type { FitOptions } from '../estimator.ts'
 import { mean } from '../../base/statistics.ts'
 import { scaledWeights, sumWeights } from '../../data/rows/lazy-weights.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import { fabricOf, hasOpenWorkers } from '../../fabric/host-choice.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
@@ -175,9 +176,8 @@ type Choice = Pick<Found, 'chosen' | 'encoder'> & { readonly plan: SearchPlan; r
 /** The workers of a large table fit one member after the other. For a small table, threads of this machine fit them at the same time. */
 function spreadOf(data: Dataset, members: number, how: AutofitOptions): { readonly lanes: number; readonly spread: FitOptions } {
   const isLarge = lazyOf(data.features) !== undefined
-  const { workers, fabric, hostsFrom } = how
-  if (isLarge && usesMpi(fabric)) {
-    const count = workers ?? (hostsFrom === undefined ? workersOfRows(data)?.count : undefined)
+  if (isLarge && usesMpi(fabricOf(how))) {
+    const count = how.workers ?? (hasOpenWorkers(how) ? undefined : workersOfRows(data)?.count)
     return { lanes: 1, spread: { ...pickWorkerOptions(how), ...present({ workers: count }) } }
   }
   const threads = Math.min(searchWorkers(how), availableCores())

@@ -6,6 +6,7 @@ import { EarlyRefit } from './early-refit.ts'
 import { FitFolder } from './fit-folder.ts'
 import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { StageClock } from '../../base/stage-clock.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
 
 /** The work of one kind of fit, such as a table or time series. */
 interface Stages<Candidate, Judged, Model> {
@@ -50,7 +51,7 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   const { estimator, split, test, weight, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
   const { table, task } = place
   // The driver of such a table runs much code, but each part only briefly.
-  using _tuned = usesMpi(options.fabric) && workersOfRows(table) ? compileOnlyHotCode() : undefined
+  using _tuned = usesMpi(fabricOf(options)) && workersOfRows(table) ? compileOnlyHotCode() : undefined
   const clock = listener.clock ?? new StageClock('hold out')
   clock.enter('hold out')
   const dir = out ?? resume

@@ -16,6 +16,8 @@ import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
 import type { Fitted, RowPlace, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { shareOutPasses } from '../../run/prepare/use-workers.ts'
 import { withHostWorkers } from '../automl/search-models.ts'
+import { hasOnlyHosts } from '../../fabric/host-choice.ts'
+import { checkHostsOf } from '../../run/launch/check-hosts-of.ts'
 
 /**
  * The workflow of `autofit` and `tutti fit`, for rows that this process can read. It searches for a model, or fits one estimator.
@@ -23,6 +25,7 @@ import { withHostWorkers } from '../automl/search-models.ts'
  */
 export async function runWorkflow(table: Dataset, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const place = rowsHere(table, options)
+  if (hasOnlyHosts(options)) await checkHostsOf(options, options.signal)
   // The table may have been generated, or read without options for workers.
   using _passes = shareOutPasses(table, { ...options, workers: options.workers ?? 'auto' })
   return await runStages(place, options, listener)

@@ -6,6 +6,9 @@ import { findWorkload } from '../workloads/index.ts'
 import { defaultSystems } from '../workloads/workload.ts'
 import { ownTask, type OwnTask } from './case-workload.ts'
 import type { CompareCase, CompareSpec, SystemVariant } from './spec.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
+import { expectedWorkers } from '../../run/launch/check-hosts-of.ts'
 
 type Listed = NonNullable<CompareSpec['systems']>[number]
 
@@ -34,14 +37,24 @@ export function casesOf(spec: CompareSpec, own?: OwnTask): CompareCase[] {
   return [...cases, ...faulty]
 }
 
+export const defaultFabric = ({ forecast, hosts }: CompareSpec): CompareCase['fabric'] => (forecast ? 'virtual' : fabricOf({ hosts }))
+
+/** Whether a comparison has hosts, but names no fabric. Its runs then spread their workers over the hosts. */
+export const leavesFabricToHosts = (spec: CompareSpec): boolean => !(spec.fabrics ?? spec.cases) && defaultFabric(spec) === 'mpi'
+
 /** With one worker, all real fabrics are alike, so one run is enough. Simulated times need their own baseline. */
-function fabricsFor(workers: number, { forecast, fabrics = [forecast ? 'virtual' : 'threads'] }: CompareSpec): CompareCase['fabric'][] {
+function fabricsFor(workers: number, spec: CompareSpec): CompareCase['fabric'][] {
+  const { fabrics = [defaultFabric(spec)] } = spec
   return [...new Set(fabrics.map((fabric) => (workers > 1 || fabric === 'virtual' ? fabric : 'threads')))]
+}
+
+function defaultWorkers(spec: CompareSpec): number[] {
+  return [1, leavesFabricToHosts(spec) ? Math.max(2, expectedWorkers({ hosts: spec.hosts!, ...accessOf(spec) })!) : 2]
 }
 
 /** The systems of a workload, each with its numbers of workers. */
 function contenders(spec: CompareSpec, systems: readonly Listed[]): Pick<CompareCase, 'system' | 'systemOptions' | 'workers'>[] {
-  const counts = [...new Set(spec.workers ?? [1, 2])]
+  const counts = [...new Set(spec.workers ?? defaultWorkers(spec))]
   return (spec.systems?.some(isSolo) ? [...new Set([1, ...counts])] : counts).flatMap((workers) =>
     [...new Set(systems)]
       // `solo` is the baseline, so it runs once with one worker, even if `workers` does not contain 1.

@@ -25,6 +25,7 @@ import { isInMpiJob } from './run-case.ts'
 import { keyOf } from './stored-runs.ts'
 import { usesMpi } from '../../fabric/launch.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
+import { leavesFabricToHosts } from './list-cases.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {
@@ -192,6 +193,7 @@ function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): Work
   const batch = workerBatchSize && { globalBatchSize: workerBatchSize * one.workers }
   return present({
     ...{ hosts, ...accessOf(spec), timeoutMs, reproducible, restarts, ...spread, system },
+    fabric: leavesFabricToHosts(spec) && usesMpi(one.fabric) ? undefined : one.fabric,
     network: emulate ? undefined : networkOn(one, network),
     systemOptions: (common ?? one.systemOptions) && { ...common, ...one.systemOptions },
     train: (spec.train ?? batch ?? one.train) ? { ...spec.train, ...batch, ...one.train } : undefined,

@@ -9,17 +9,20 @@ import { RunFolder } from '../../engine/records/run-folder.ts'
 import { summarizeRun } from '../../engine/records/summary.ts'
 import { CaseRunner, type Discipline } from './case-runner.ts'
 import type { CompareListeners, CompareProgress, Comparison } from './compare.ts'
-import { casesOf, ownTaskOf } from './list-cases.ts'
+import { casesOf, ownTaskOf, leavesFabricToHosts } from './list-cases.ts'
 import { planCases } from './plan-cases.ts'
 import { writeReport } from './report/write-report.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import type { Skipped } from './verdict/missing.ts'
+import { accessOf } from '../../fabric/hosts/host-access.ts'
+import { checkHostsOf } from '../../run/launch/check-hosts-of.ts'
 
 /** `compare` for a valid spec. The suite calls it with stricter rules. */
 export async function runComparison(spec: CompareSpec, { signal, onProgress }: CompareListeners, rules: Discipline): Promise<Comparison> {
   using _warnings = warningScope()
   using _ = spec.out === undefined ? undefined : holdFolder(spec.out)
   const own = ownTaskOf(spec)
+  if (leavesFabricToHosts(spec)) await checkHostsOf({ hosts: spec.hosts!, ...accessOf(spec) }, signal)
   const cases = casesOf(spec, own)
   const found = new Map<CompareCase, RunRecord>()
   const records = (): RunRecord[] => cases.flatMap((one) => found.get(one) ?? [])

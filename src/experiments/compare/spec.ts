@@ -50,7 +50,8 @@ export interface CompareCase extends Pick<WorkloadOptions, 'network' | 'train' |
 }
 
 /** The runs to compare: a list of `cases`, or every combination of the other lists. */
-export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'ports' | 'kit' | 'timeoutMs' | 'reproducible' | 'restarts'> {
+export interface CompareSpec
+  extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'ports' | 'kit' | 'timeoutMs' | 'reproducible' | 'restarts'> {
   /** The individual runs, instead of combinations. */
   readonly cases?: readonly CompareCase[]
   /** Runs that were left out of `cases`, with the reasons. The report lists them. */

@@ -1,5 +1,4 @@
 /** Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`. */
-import { workersOf } from '../../run/launch/spread.ts'
 import { defaultSystem } from '../../systems/default-system.ts'
 import { writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -37,6 +36,8 @@ import {
   type Workload,
 } from './workload.ts'
 import { requireTaken, type WorkloadOptions } from './workload.ts'
+import { hasOnlyHosts } from '../../fabric/host-choice.ts'
+import { checkHostsOf, expectedWorkers } from '../../run/launch/check-hosts-of.ts'
 
 export type { WorkloadOptions }
 
@@ -78,6 +79,7 @@ export async function runWorkload(
 ): Promise<RunRecord & Pick<WholeRun, 'best'>> {
   using _warnings = warningScope()
   const workload = typeof id === 'string' ? findWorkload(id) : id
+  if (hasOnlyHosts(options)) await checkHostsOf(options, run.signal)
   const dataset = data ?? (await loadFor(workload, options, run))
   const earlier = typeof options.resume === 'string' ? { ...readConfig(options.resume), ...readSummary(options.resume) } : undefined
   const lean = { ...run, [withoutRowResults]: true }
@@ -176,7 +178,7 @@ function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Datase
   const { system: named, systemOptions = {}, globalBatchSize = 1 } = spec
   const system = named === undefined || named === automatic ? undefined : findSystem(named)
   if (system?.kind !== 'deep' || !system.recipe) return globalBatchSize
-  return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), workersOf(spec)).globalBatchSize
+  return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), expectedWorkers(spec) ?? 1).globalBatchSize
 }
 
 /** Converts a workload and its options into the options of `train`. */

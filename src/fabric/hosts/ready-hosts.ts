@@ -1,11 +1,38 @@
 /** Remembers the checks that have passed, because one command may start its workers many times. */
 import { messageOf } from '../../base/errors.ts'
 import { type HostAccess, remoteShell } from './host-access.ts'
-import { checkHosts, type HostReport } from './host-check.ts'
+import { type CheckedHost, checkHosts, type HostReport } from './host-check.ts'
 import { errorOfHosts } from './host-problem.ts'
 import { ShellError } from './host-shell.ts'
 
-let passed: { readonly key: string; readonly report: HostReport }[] = []
+export type HostSize = Pick<CheckedHost, 'cores' | 'totalBytes'>
+export type HostAnswer = HostSize | { readonly problem: string }
+
+/** Plain data, which another thread can take over. */
+export interface PassedCheck {
+  readonly key: string
+  readonly report: HostReport
+  /** The problems of the hosts that were left out, by name. */
+  readonly leftOut: ReadonlyMap<string, string>
+  /** By a clock that all threads share. */
+  readonly atMs: number
+}
+
+/** A run that may start without some hosts relies on a check for this long, in ms. */
+const recentMs = 30_000
+
+const nowMs = (): number => performance.timeOrigin + performance.now()
+
+/** The newest check comes first. */
+let passed: readonly PassedCheck[] = []
+
+export const passedChecks = (): readonly PassedCheck[] => passed
+
+/** Remembers checks, also those of another thread. */
+export function addChecks(checks: readonly PassedCheck[]): void {
+  const older = passed.filter((old) => !checks.some(({ key, atMs }) => key === old.key && atMs === old.atMs))
+  passed = [...checks, ...older].sort((a, b) => b.atMs - a.atMs)
+}
 
 const keyOf = (access: HostAccess): string => JSON.stringify([remoteShell(access), access.ports, access.kit, process.env['PATH']])
 
@@ -27,8 +54,31 @@ export async function readyHosts(names: readonly string[], access: HostAccess, s
   const report = await checkHosts(names, { ...access, signal })
   if (report.problems.some(({ cause }) => cause instanceof ShellError && cause.exitCode === 0)) return undefined
   if (report.problems.length > 0) throw errorOfHosts(report.problems)
-  passed.push({ key: keyOf(access), report })
+  addChecks([{ key: keyOf(access), report, leftOut: new Map(), atMs: nowMs() }])
   return report
+}
+
+/**
+ * Like {@link readyHosts}, for a run that may start without some hosts.
+ * @returns no answers if the hosts cannot reach each other, because the problem then belongs to no single host
+ */
+export async function usableHosts(names: readonly string[], access: HostAccess, signal?: AbortSignal): Promise<Map<string, HostAnswer>> {
+  const key = keyOf(access)
+  const recent = passed.filter((each) => each.key === key && nowMs() - each.atMs < recentMs).map(answersOf)
+  const known = recent.find((answers) => names.every((name) => answers.has(name)))
+  if (known) return known
+  const { problems, ...found } = await checkHosts(names, { ...access, signal, isThorough: true })
+  if (problems.some(({ stage }) => stage === 'network')) return new Map()
+  const leftOut = new Map(problems.map(({ host, message }) => [host, message]))
+  const check = { key, report: { ...found, problems: [] }, leftOut, atMs: nowMs() }
+  addChecks([check])
+  return answersOf(check)
+}
+
+function answersOf({ report, leftOut }: PassedCheck): Map<string, HostAnswer> {
+  const answers = new Map<string, HostAnswer>(report.hosts.map((host) => [host.name, host]))
+  for (const [name, problem] of leftOut) answers.set(name, { problem })
+  return answers
 }
 
 /** Makes the next start check its hosts again. */
@@ -36,16 +86,17 @@ export function forgetHosts(): void {
   passed = []
 }
 
+/** Keeps {@link usableHosts} from relying on a host that may be lost (default: any host). The others can restart without a new check. */
+export function outdateChecks(lost?: string): void {
+  passed = passed.map((check) => (check.report.hosts.some(({ name }) => name === (lost ?? name)) ? { ...check, atMs: 0 } : check))
+}
+
 /** Checks anew that a host can start tutti, and that it is connected to the driver and to `others`. It gets the kit if it needs one. */
-export async function pingHost(
-  name: string,
-  others: readonly string[],
-  access: HostAccess,
-  signal: AbortSignal,
-): Promise<{ cores: number } | { problem: string }> {
+export async function pingHost(name: string, others: readonly string[], access: HostAccess, signal: AbortSignal): Promise<HostAnswer> {
   try {
     const { hosts, problems } = await checkHosts([name, ...others], { ...access, signal, isThorough: true })
     const problem = problems.find(({ host, stage }) => host === name || stage === 'network')
+    if (problem) outdateChecks(name)
     if (problem) return { problem: problem.message }
     const [host] = hosts
     // A machine that replaces a lost one may have another installation or address.

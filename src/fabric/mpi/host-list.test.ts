@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { leavesThisHost, numberOfHosts, parseHosts, processHosts, requireSlots } from './host-list.ts'
+import { hybridThreads, leavesThisHost, numberOfHosts, parseHosts, processHosts, requireSlots } from './host-list.ts'
 
 describe('a host list', () => {
   it('consists of names with optional slots', () => {
@@ -47,6 +47,16 @@ describe('slots', () => {
   ] as const)('of %j are too few for %i processes of %i ranks', (hosts, numProcesses, ranksPerProcess, message) => {
     expect(() => requireSlots(hosts, numProcesses, ranksPerProcess)).toThrow(message)
   })
+})
+
+it.each([
+  [4, ['b:3', 'c:1'], 1],
+  [12, ['b:8', 'c:4'], 4],
+  [16, ['b:8', 'c:8'], 8],
+  [8, ['b', 'c'], 4],
+  [4, ['b:1', 'c:1'], 2],
+])('%i workers of hybrid on %j form processes of %i', (workers, hosts, expected) => {
+  expect(hybridThreads(workers, hosts)).toBe(expected)
 })
 
 describe('leavesThisHost', () => {

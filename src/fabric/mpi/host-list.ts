@@ -8,6 +8,12 @@ export interface HostEntry {
   readonly slots: number | 'all'
 }
 
+/** A host and a number of workers. */
+export interface HostSlots {
+  readonly name: string
+  readonly slots: number
+}
+
 /**
  * Parses `name`, `name:8` and `name:*`.
  * @throws {ConfigError} for anything else, and for an empty list.
@@ -21,6 +27,16 @@ export function parseHosts(hosts: readonly string[]): readonly HostEntry[] {
     if (name === undefined) throw new ConfigError(`hosts: not a host — expected name, name:8 or name:*, got ${JSON.stringify(host)}`)
     return { name, slots: slots === '*' ? 'all' : Number(slots ?? 1) }
   })
+}
+
+/** Like {@link parseHosts}, but a name without a number has `all` slots. The slots of a repeated name add up. */
+export function parseOpenHosts(hosts: readonly string[] = []): HostEntry[] {
+  const sums = new Map<string, number>()
+  for (const host of hosts) {
+    const { name, slots } = parseHosts([host])[0]!
+    sums.set(name, (sums.get(name) ?? 0) + (slots === 'all' || name === host ? Infinity : slots))
+  }
+  return Array.from(sums, ([name, sum]) => ({ name, slots: sum === Infinity ? 'all' : sum }))
 }
 
 const hostLine = /^(\^?)(\w[\w.@-]*)(?::(\*|\d{1,5}))?((?:\s+[\w-]+=\S+)*)$/
@@ -64,6 +80,32 @@ export function processHosts(hosts: readonly string[], numProcesses: number, ran
     if (slots === 'all') return `${name}:*`
     return `${name}:${even ? Math.min(slots, share) : slots}`
   })
+}
+
+/** The workers that each host gets, because mpirun fills them in their order. Undefined if only mpirun knows. */
+export function workersOnHosts(processSlots: readonly string[], numProcesses: number, ranksPerProcess: number): HostSlots[] | undefined {
+  const shares = new Map<string, number>()
+  let left = numProcesses
+  for (const { name, slots } of parseHosts(processSlots)) {
+    if (slots === 'all') return undefined
+    const taken = Math.min(left, slots)
+    if (taken > 0) shares.set(name, (shares.get(name) ?? 0) + taken * ranksPerProcess)
+    left -= taken
+  }
+  return left > 0 ? undefined : Array.from(shares, ([name, slots]) => ({ name, slots }))
+}
+
+/** The default threads per process of `hybrid`: one process per host and at least two, or smaller ones if only those fit the slots. */
+export function hybridThreads(workers: number, hosts: readonly string[]): number {
+  const usual = Math.max(1, Math.ceil(workers / Math.max(numberOfHosts(hosts), 2)))
+  const limits = new Map(parseOpenHosts(hosts).map(({ name, slots }) => [name, slots]))
+  if (limits.size === 0 || [...limits.values()].includes('all')) return usual
+  for (let threads = usual; threads >= 1; threads--) {
+    if (workers % threads !== 0) continue
+    const shares = workersOnHosts(processHosts(hosts, workers / threads, threads), workers / threads, threads)
+    if (shares?.every(({ name, slots }) => slots <= Number(limits.get(name)))) return threads
+  }
+  return usual
 }
 
 /** @throws {ConfigError} if the hosts have fewer slots than processes, and mpirun is not told to start more. */

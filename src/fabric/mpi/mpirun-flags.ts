@@ -1,4 +1,8 @@
 import { availableCores } from '../../base/memory/machine.ts'
+import { sumOf } from '../../base/sums.ts'
+import { type HostSlots, parseHosts, workersOnHosts } from './host-list.ts'
+import { slurmSlots, slurmTasks } from './slurm-slots.ts'
+import { allocatedSlots } from './named-hosts.ts'
 
 /** The inputs of {@link mpirunFlags}. */
 export interface MpirunFlags {
@@ -6,6 +10,8 @@ export interface MpirunFlags {
   readonly threadsPerProcess: number
   /** The hosts in mpirun's format (default: this machine). */
   readonly hosts?: readonly string[] | undefined
+  /** The cores of each of these hosts (default: those of this machine). */
+  readonly cores?: readonly (number | undefined)[] | undefined
   /** First line of `mpirun --version`. */
   readonly version?: string
 }
@@ -31,6 +37,30 @@ function survivalFlags(version: string): string[] {
   return Number(/\d+/.exec(version)) < 5 ? ['--mca', 'odls_base_sigkill_timeout', String(killSeconds)] : ['--runtime-options', 'continuous']
 }
 
+/** Whether the ranks take all cores of some host. */
+function isCrowded({ numProcesses, threadsPerProcess, hosts, cores }: MpirunFlags): boolean {
+  const ranks = numProcesses * threadsPerProcess
+  if (hosts === undefined) return ranks >= (sumOf(slurmSlots()) || availableCores())
+  const [shares, nodes] = [workersOnHosts(hosts, numProcesses, threadsPerProcess), allocatedSlots()]
+  return parseHosts(hosts).some(({ name }, at) => {
+    const slotsIn = (list: readonly HostSlots[]) => list.find((host) => host.name === name)?.slots
+    return (shares ? (slotsIn(shares) ?? 0) : ranks / hosts.length) >= (cores?.[at] ?? slotsIn(nodes) ?? availableCores())
+  })
+}
+
+/** Lets mpirun count the CPUs of an allocation instead of its tasks. A few processes without a host list would then all share one node. */
+function allocationFlags({ numProcesses, hosts }: MpirunFlags): string[] {
+  const slots = sumOf(slurmSlots())
+  const needsCpus = slots > sumOf(slurmTasks()) && (hosts !== undefined || numProcesses >= slots)
+  return needsCpus ? ['--mca', 'ras_slurm_use_entire_allocation', '1'] : []
+}
+
+/** After the loss of a node, the extra rank of a search must still fit on the others. */
+function exceedsAllocation(hosts: readonly string[]): boolean {
+  const nodes = allocatedSlots()
+  return parseHosts(hosts).some(({ name, slots }) => nodes.some((node) => node.name === name && node.slots < Number(slots)))
+}
+
 /**
  * Returns the flags for mpirun:
  * - No binding, because it would put all threads of a rank on one core.
@@ -38,8 +68,8 @@ function survivalFlags(version: string): string[] {
  * - Time for survivors of a lost rank to save, and keepalive probes for silent hosts.
  * - Oversubscription on one machine, and permission to run as root if the user is root.
  */
-export function mpirunFlags({ numProcesses, threadsPerProcess, hosts, version = '4.1' }: MpirunFlags): string[] {
-  const crowded = (numProcesses * threadsPerProcess) / (hosts?.length ?? 1) >= availableCores()
+export function mpirunFlags(options: MpirunFlags): string[] {
+  const { numProcesses, hosts, version = '4.1' } = options
   return [
     '-n',
     String(numProcesses),
@@ -49,7 +79,8 @@ export function mpirunFlags({ numProcesses, threadsPerProcess, hosts, version = 
     'none',
     ...survivalFlags(version),
     ...Object.entries(probes).flatMap(([name, value]) => ['--mca', `oob_tcp_keepalive_${name}`, String(value)]),
-    ...(crowded ? ['--mca', 'mpi_yield_when_idle', '1'] : []),
-    ...(hosts === undefined && numProcesses > 1 ? ['--oversubscribe'] : []),
+    ...allocationFlags(options),
+    ...(isCrowded(options) ? ['--mca', 'mpi_yield_when_idle', '1'] : []),
+    ...((hosts === undefined ? numProcesses > 1 : exceedsAllocation(hosts)) ? ['--oversubscribe'] : []),
   ]
 }

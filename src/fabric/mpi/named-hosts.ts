@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { type HostEntry, parseHostfile, parseHosts } from './host-list.ts'
+import { type HostEntry, parseHostfile, parseHosts, type HostSlots } from './host-list.ts'
+import { slurmSlots } from './slurm-slots.ts'
 
 const hostOption = /^-{1,2}host$|^-H$/
 const fileOption = /^-{1,2}(hostfile|machinefile|default-hostfile)$|^orte_default_hostfile$/
@@ -16,7 +17,10 @@ export function namedHosts(
   return namedSlots(hosts, mpirunArgs, 1, env).map(({ name }) => name)
 }
 
-/** Like {@link namedHosts}, with the slots. A host whose slots only mpirun knows gets an equal share of the workers. */
+/**
+ * Like {@link namedHosts}, with the slots. A host whose slots only mpirun knows gets an equal share of the workers, and a node of Slurm
+ * gets a share in proportion to its slots.
+ */
 export function namedSlots(
   hosts: readonly string[] | undefined,
   mpirunArgs: readonly string[],
@@ -26,13 +30,23 @@ export function namedSlots(
   try {
     const list = hosts ?? valuesOf(hostOption, mpirunArgs)
     const file = hostfileOf(mpirunArgs, env)
-    const allocated = (): string => (file ? readFileSync(file, 'utf8') : expandNodes(env['SLURM_JOB_NODELIST'] ?? '').join())
-    const entries = list.length > 0 ? parseHostfile(list.join()) : parseHostfile(allocated(), 'all')
+    if (list.length === 0 && !file) {
+      const nodes = allocatedSlots(env)
+      const total = nodes.reduce((sum, { slots }) => sum + slots, 0)
+      return nodes.map(({ name, slots }) => ({ name, slots: Math.ceil((workers * slots) / total) }))
+    }
+    const entries = list.length > 0 ? parseHostfile(list.join()) : parseHostfile(readFileSync(file!, 'utf8'), 'all')
     return entries.map(({ name, slots }) => ({ name, slots: slots === 'all' ? Math.ceil(workers / entries.length) : slots }))
   } catch {
     // mpirun itself reports a list that it cannot read.
     return []
   }
+}
+
+/** The nodes of the current Slurm job. May be empty. */
+export function allocatedSlots(env: NodeJS.ProcessEnv = process.env): HostSlots[] {
+  const slots = slurmSlots(env)
+  return expandNodes(env['SLURM_JOB_NODELIST'] ?? '').map((name, at) => ({ name, slots: slots[at] ?? 1 }))
 }
 
 /** The file from which mpirun reads its hosts. */

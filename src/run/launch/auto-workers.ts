@@ -13,22 +13,34 @@ import { memoryOf } from './spread.ts'
 import { isDataset } from '../../data/dataset.ts'
 import { workersOfRows } from '../../data/splits/holders.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { fabricOf, choosesOnHosts, hasOpenWorkers } from '../../fabric/host-choice.ts'
 
 /** The key of an upper limit for `auto` in the options of a run. */
 export const mostWorkers = Symbol('mostWorkers')
 /** Marks a number of workers that is lowered, with a warning, if they do not fit into memory. */
 export const mayBeFewer = Symbol('mayBeFewer')
-export type AutoOptions = SpreadOptions & { readonly [mostWorkers]?: number; readonly [mayBeFewer]?: true }
+/** The key of the number of workers that a job keeps busy. It gets more if there are more hosts, or if the user has given their slots. */
+export const usefulWorkers = Symbol('usefulWorkers')
+export type AutoOptions = SpreadOptions & {
+  readonly [usefulWorkers]?: number
+  readonly [mostWorkers]?: number
+  readonly [mayBeFewer]?: true
+}
 
 /** The time to start and warm up a further worker, in seconds, and the cost of communication relative to threads. */
 const costs = { threads: { start: 0.1, sync: 1 }, processes: { start: 0.2, sync: 2 }, hosts: { start: 0.5, sync: 20 } } as const
 /** The part of the option `memory` that each worker needs, so that most of it is left for the rows. */
 const bytesPerWorker = 2 ** 29
 
+/** On hosts, a worker should have at least this much to do, in seconds. */
+const leastWorkSeconds = 0.1
+
 /** Whether the options leave the number to `auto`. Simulations, partitions and `reproducible` keep the default. */
 export function choosesWorkers(options: SpreadOptions & { readonly partition?: unknown }): boolean {
-  const { workers, reproducible, fabric, faults, network, partition, hostsFrom } = options
-  return workers === automatic && !reproducible && fabric !== 'virtual' && !faults?.length && !(network ?? partition ?? hostsFrom)
+  const { workers, reproducible, fabric, faults, network, partition } = options
+  return (
+    workers === automatic && !reproducible && fabric !== 'virtual' && !faults?.length && !(network ?? partition) && !hasOpenWorkers(options)
+  )
 }
 
 /** The number of workers with the shortest expected time. */
@@ -52,8 +64,8 @@ export function savedWorkers(options: SpreadOptions): number | undefined {
 }
 
 /** The number of task workers, if the rows of a run are on other hosts. */
-function remoteHolders({ data, fabric }: SpreadOptions & { readonly data?: unknown }): number | undefined {
-  const workers = usesMpi(fabric) && isDataset(data) ? workersOfRows(data) : undefined
+function remoteHolders({ data, ...options }: SpreadOptions & { readonly data?: unknown }): number | undefined {
+  const workers = usesMpi(fabricOf(options)) && isDataset(data) ? workersOfRows(data) : undefined
   return workers?.isLocal === false ? workers.count : undefined
 }
 
@@ -65,7 +77,7 @@ export function withChosenWorkers<Options extends SpreadOptions>(
   options: Options,
   sizeOf: (options: Options) => JobSize | undefined,
 ): Options {
-  if (options.workers !== automatic || options.hostsFrom !== undefined) return options
+  if (options.workers !== automatic || hasOpenWorkers(options)) return options
   // Some systems resume only with the same number, and the cores may have changed.
   const saved = savedWorkers(options)
   if (saved) return { ...options, workers: saved }
@@ -76,6 +88,11 @@ export function withChosenWorkers<Options extends SpreadOptions>(
   return job ? { ...options, workers: fastestWorkers(options, job) } : options
 }
 
+function withUsefulWorkers<Options extends AutoOptions>(options: Options, job: JobSize | undefined): Options {
+  const bySize = job && !remoteHolders(options) ? job.seconds / leastWorkSeconds : Infinity
+  return { ...options, [usefulWorkers]: Math.min(bySize || 1, job?.parts ?? Infinity, options[usefulWorkers] ?? Infinity) }
+}
+
 /** Starts a run with the chosen workers. If its plan refuses that number, for example for lack of memory, it tries half of them. */
 export async function onChosenWorkers<Options extends SpreadOptions, Result>(
   given: Options,
@@ -83,6 +100,7 @@ export async function onChosenWorkers<Options extends SpreadOptions, Result>(
   run: (options: Options) => Promise<Result>,
 ): Promise<Result> {
   const options = given.workers === undefined && remoteHolders(given) ? { ...given, workers: automatic } : given
+  if (choosesOnHosts(options)) return await run(withUsefulWorkers(options, sizeOf(options)))
   for (let chosen = withChosenWorkers(options, sizeOf); ; chosen = { ...chosen, workers: Number(chosen.workers) >> 1 })
     try {
       return await run(chosen)

@@ -8,16 +8,21 @@ import { listed } from '../../base/text/fault-text.ts'
 import { counted, formatSeconds } from '../../base/text/format.ts'
 import { warn } from '../../base/warn.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
-import { pingHost } from '../../fabric/hosts/ready-hosts.ts'
-import type { HostEntry } from '../../fabric/mpi/host-list.ts'
+import { pingHost, type HostAnswer } from '../../fabric/hosts/ready-hosts.ts'
+import { type HostEntry, type HostSlots, parseOpenHosts } from '../../fabric/mpi/host-list.ts'
 import { namedSlots, withoutHosts } from '../../fabric/mpi/named-hosts.ts'
 import type { RunEvent } from '../options/events.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import { readHosts } from './host-source.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { sumOf } from '../../base/sums.ts'
+import { hasOnlyHosts, fabricOf, allocationOf, choosesOnHosts, hasOpenWorkers } from '../../fabric/host-choice.ts'
+import { slotsOf, shareOut, countsToTry } from './share-out.ts'
+import { askHosts, slotsOn } from './check-hosts-of.ts'
+import { noteChoice } from './tell-placement.ts'
+import { waitMs, requireWaits } from './host-waits.ts'
+import { type AutoOptions, usefulWorkers, mostWorkers } from './auto-workers.ts'
 
-/** The waits in ms. A variable such as `TUTTI_HOSTS_POLL_MS` replaces each; docs/how-to/cluster.md explains them. */
-const defaultMs = { POLL: 5000, STABLE: 10_000, WAIT: 600_000, PAUSE: 60_000, PROGRAM: 30_000 } as const
 /** A restart waits this long for a probe, plus twice the time of the host's last one, in ms. */
 const patienceMs = 5000
 /** A host is paused from its third failure. Its failures are forgotten an hour after the last pause. */
@@ -41,6 +46,10 @@ class Host {
 
   constructor(name: string) {
     this.name = name
+  }
+
+  get isOpen(): boolean {
+    return this.listed === 'all'
   }
 
   get slots(): number {
@@ -73,10 +82,14 @@ export interface HostChange {
 export class HostPool implements Disposable {
   /** Whether the hosts may change, so that {@link next} must choose them for the first start too. */
   readonly isElastic: boolean
-  readonly #spec: SpreadOptions
+  /** Whether tutti divides the workers among the hosts, so that {@link next} must place the first start too. */
+  readonly chooses: boolean
+  readonly #spec: AutoOptions
   readonly #note: (text: string) => void
-  readonly #named: readonly HostEntry[]
-  readonly #most: number
+  #named: readonly HostEntry[]
+  #most: number
+  /** The first choice of a run whose hosts cannot change. */
+  #settled: Placement | undefined
   readonly #hosts = new Map<string, Host>()
   readonly #closed = new AbortController()
   /** The last list of `hostsFrom`, as JSON. */
@@ -85,16 +98,15 @@ export class HostPool implements Disposable {
   /** The slots behind the last placements. */
   #offered = 0
 
-  constructor(spec: SpreadOptions, onNote: (text: string) => void = warn) {
-    const { fabric, hosts, hostsFrom, mpirunArgs = [], minWorkers } = spec
-    const workers = givenWorkers(spec)
+  constructor(spec: AutoOptions, onNote: (text: string) => void = warn) {
+    const { hostsFrom, minWorkers } = spec
     this.#spec = spec
     this.#note = onNote
-    // `hostsFrom` selects from the hosts of an allocation, as `hosts` does.
-    this.#named = usesMpi(fabric) ? namedSlots(hosts, mpirunArgs, workers ?? 1, hostsFrom === undefined ? process.env : {}) : []
-    this.#most = workers ?? (hostsFrom === undefined ? 1 : Infinity)
-    this.isElastic = usesMpi(fabric) && (hostsFrom !== undefined || (minWorkers !== undefined && this.#named.length > 0))
-    if (this.isElastic || this.#named.length > 0) for (const name in defaultMs) waitMs(name as keyof typeof defaultMs)
+    this.chooses = hasOnlyHosts(spec) || choosesOnHosts(spec)
+    this.#named = namedIn(spec)
+    this.#most = givenWorkers(spec) ?? (hasOpenWorkers(spec) ? Infinity : 1)
+    this.isElastic = usesMpi(fabricOf(spec)) && (hostsFrom !== undefined || (minWorkers !== undefined && this.#named.length > 0))
+    if (this.isElastic || this.#named.length > 0) requireWaits()
     setMaxListeners(0, this.#closed.signal)
     this.#setList([])
   }
@@ -111,9 +123,9 @@ export class HostPool implements Disposable {
    */
   async next({ lostHosts = [], silentHosts = [], fixedWorkers, needsMore, signal, onWaiting }: NextOptions = {}): Promise<Placement[]> {
     if (!this.isElastic && this.#named.length === 0) return [this.#asGiven]
-    const isFirst = this.isElastic && this.#offered === 0
+    const isFirst = (this.isElastic || this.chooses) && this.#offered === 0
     if (isFirst) await this.#read(signal).finally(() => throwIfAborted(signal))
-    for (const host of this.#listed) {
+    for (const host of isFirst && this.chooses ? await this.#askFirst(signal) : this.#listed) {
       if (lostHosts.includes(host.name)) this.#countFailure(host)
       host.wasSilent ||= silentHosts.includes(host.name)
       if (host.wasSilent) host.problem ??= `hosts: ${host.name} has stopped responding`
@@ -140,6 +152,8 @@ export class HostPool implements Disposable {
         this.#offered = slotsOf(hosts)
         return placements
       }
+      if (isFirst && !this.isElastic)
+        throw new ConfigError(`threadsPerProcess: does not divide the workers — expected a divisor of ${fixedWorkers ?? this.#most}`)
       const state = `expected ${counted(Math.max(least, slotsOf(up) + 1), 'slot')}, got ${slotsOf(up)}`
       const why = problems[0]?.replace('hosts:', ';') ?? ''
       const limit = formatSeconds(waitMs('WAIT') / 1000)
@@ -147,6 +161,18 @@ export class HostPool implements Disposable {
       if (state !== told) onWaiting?.({ type: 'waiting', message: `waiting up to ${limit} for hosts: ${state}${why}` })
       told = state
     }
+  }
+
+  /** Reports the placement of the first start. Unless the hosts may change, all restarts keep it. */
+  settle(placement: Placement): void {
+    const up = this.#listed.filter(({ upSince }) => upSince < Infinity)
+    noteChoice(placement, up, this.#spec)
+    if (this.isElastic) return
+    this.#settled = placement
+    this.#most = placement.workers
+    this.#named = parseOpenHosts(placement.hosts)
+    this.#hosts.clear()
+    this.#setList([])
   }
 
   /** Reports each time that a host of `current` leaves the list, or that more workers have become possible. */
@@ -187,7 +213,7 @@ export class HostPool implements Disposable {
   }
 
   get #least(): number {
-    return this.#spec.minWorkers ?? (this.#spec.hostsFrom === undefined ? this.#most : 1)
+    return this.#spec.minWorkers ?? (this.#spec.hostsFrom === undefined && this.#most < Infinity ? this.#most : 1)
   }
 
   get #asGiven(): Placement {
@@ -198,12 +224,44 @@ export class HostPool implements Disposable {
 
   #placements(hosts: readonly Host[], least: number, fixedWorkers?: number): Placement[] {
     const isComplete = this.#spec.hostsFrom === undefined && hosts.length === this.#hosts.size
-    if (isComplete && least <= this.#most && (fixedWorkers ?? this.#most) === this.#most) return [this.#asGiven]
+    if (this.chooses && !this.#settled) return this.#choices(hosts, least, fixedWorkers, isComplete)
+    if (isComplete && least <= this.#most && (fixedWorkers ?? this.#most) === this.#most) return [this.#settled ?? this.#asGiven]
     const most = Math.min(this.#most, slotsOf(hosts))
     if (most < least) return []
     const counts = fixedWorkers ? [fixedWorkers] : Array.from({ length: most - this.#least + 1 }, (_, fewer) => most - fewer)
     const mpirunArgs = withoutHosts(this.#spec.mpirunArgs ?? [])
     return counts.flatMap((workers) => place(workers, hosts, this.#spec) ?? []).map((placed) => ({ ...placed, mpirunArgs }))
+  }
+
+  #choices(hosts: readonly Host[], least: number, fixedWorkers: number | undefined, isComplete: boolean): Placement[] {
+    const spec = { ...this.#spec, fabric: fabricOf(this.#spec) }
+    const { fabric, threadsPerProcess: threads = 1, mpirunArgs = [] } = spec
+    const room = sumOf(hosts.map(({ slots, isOpen }) => threads * Math.max(Number(isOpen), Math.floor(slots / threads))))
+    // Waiting cannot add slots to a complete list, so its workers share the cores.
+    const most = isComplete ? (givenWorkers(spec) ?? Math.max(room, threads, this.#least)) : Math.min(this.#most, room)
+    if (most < least) return []
+    const hasGivenSlots = hasOnlyHosts(this.#spec) && hosts.some(({ isOpen }) => !isOpen)
+    const useful = hasGivenSlots ? Infinity : Math.max(threads * hosts.length, spec[usefulWorkers] ?? Infinity)
+    const limit = Math.max(this.#least, threads, Math.floor(Math.min(most, useful, spec[mostWorkers] ?? Infinity)))
+    const exact = fixedWorkers ?? (isComplete ? givenWorkers(spec) : undefined)
+    const counts = exact ? [exact] : countsToTry(this.#least, choosesOnHosts(this.#spec) ? limit : most, hosts.length)
+    return counts
+      .flatMap((workers) => place(workers, shareOut(workers, hosts, threads), spec) ?? [])
+      .map((placed) => ({ ...placed, fabric, mpirunArgs: withoutHosts(mpirunArgs) }))
+  }
+
+  /** Uses the check that the command has already made. @returns the hosts that still need a probe */
+  async #askFirst(signal: AbortSignal | undefined): Promise<Host[]> {
+    const entries = this.#listed.map(({ name, listed: slots }) => ({ name, slots }))
+    const answers = hasOnlyHosts(this.#spec) ? await askHosts(entries, this.#spec, signal) : undefined
+    const unknown: Host[] = []
+    for (const host of this.#listed) {
+      const answer = answers?.get(host.name)
+      if (answer) this.#take(host, answer, performance.now())
+      else if (this.isElastic) unknown.push(host)
+      else host.upSince = performance.now()
+    }
+    return unknown
   }
 
   /** Reads the list and probes hosts regularly, until the result is disposed. A slow program or host delays nothing else. */
@@ -223,7 +281,7 @@ export class HostPool implements Disposable {
     if (hostsFrom === undefined || this.#isReading) return
     this.#isReading = true
     try {
-      const entries = await readHosts(hostsFrom, waitMs('PROGRAM'), signal)
+      const entries = await readHosts(hostsFrom, waitMs('PROGRAM'), signal, this.chooses ? 'all' : 1)
       const text = JSON.stringify(entries)
       const isConfirmed = (this.#lastRead ?? text) === text
       this.#lastRead = text
@@ -256,6 +314,11 @@ export class HostPool implements Disposable {
       host.wasSilent = 'problem' in answer
     }
     host.isProbing = false
+    this.#take(host, answer, started)
+  }
+
+  #take(host: Host, answer: HostAnswer, started: number): void {
+    const { signal } = this.#closed
     if ('problem' in answer) {
       // The user has been told about lost hosts, but not about a new one that does not work.
       if (this.#offered > 0 && this.isElastic && host.probeMs === 0 && !host.problem && !signal.aborted) this.#note(answer.problem)
@@ -263,7 +326,7 @@ export class HostPool implements Disposable {
       host.upSince = Infinity
     } else {
       host.problem = undefined
-      host.cores = answer.cores
+      host.cores = this.chooses ? slotsOn(answer) : answer.cores
       host.probeMs = performance.now() - started
       host.upSince = Math.min(host.upSince, started)
     }
@@ -277,30 +340,23 @@ export class HostPool implements Disposable {
   }
 }
 
-/** @throws {ConfigError} if the variable is not a time that a timer accepts */
-function waitMs(name: keyof typeof defaultMs): number {
-  const variable = `TUTTI_HOSTS_${name}_MS`
-  const ms = Number(process.env[variable] || defaultMs[name])
-  if (ms >= 0 && ms < 2 ** 31) return ms
-  throw new ConfigError(`${variable}: not a time — expected 0 to ${2 ** 31 - 1} ms, got ${JSON.stringify(process.env[variable])}`)
+/** The hosts that are always in the list. */
+function namedIn(spec: SpreadOptions): readonly HostEntry[] {
+  const { fabric, hosts, hostsFrom, mpirunArgs = [] } = spec
+  if (hasOnlyHosts(spec)) return parseOpenHosts(hosts)
+  if (choosesOnHosts(spec)) return allocationOf(spec)
+  // `hostsFrom` selects from the hosts of an allocation, as `hosts` does.
+  return usesMpi(fabric) ? namedSlots(hosts, mpirunArgs, givenWorkers(spec) ?? 1, hostsFrom === undefined ? process.env : {}) : []
 }
 
 /** The options that say where the workers of one start run. They replace those of the user. */
-export type Placement = Pick<SpreadOptions, 'hosts' | 'threadsPerProcess' | 'mpirunArgs'> & { readonly workers: number }
-
-/** A host and the number of workers that it may run. */
-interface Slots {
-  readonly name: string
-  readonly slots: number
-}
-
-const slotsOf = (hosts: readonly Slots[]): number => hosts.reduce((sum, { slots }) => sum + slots, 0)
+export type Placement = Pick<SpreadOptions, 'fabric' | 'hosts' | 'threadsPerProcess' | 'mpirunArgs'> & { readonly workers: number }
 
 /**
  * Fills the hosts in their order, as mpirun does. If there are more workers than slots, all hosts get more by the same factor.
  * @returns undefined if the processes of `hybrid` do not fit
  */
-export function place(workers: number, hosts: readonly Slots[], { fabric, threadsPerProcess }: SpreadOptions): Placement | undefined {
+export function place(workers: number, hosts: readonly HostSlots[], { fabric, threadsPerProcess }: SpreadOptions): Placement | undefined {
   const crowding = workers / slotsOf(hosts)
   const most = fabric === 'hybrid' ? (threadsPerProcess ?? Math.ceil(workers / Math.max(2, hosts.length))) : 1
   for (let threads = most; threads >= (threadsPerProcess ?? 1); threads--) {

@@ -14,16 +14,21 @@ import { within } from '../../fabric/within.ts'
 const maxOutput = 2 ** 20
 
 /** @throws {ConfigError} if the list cannot be read, or if the program fails or takes more than `timeoutMs` */
-export async function readHosts(path: string, timeoutMs: number, signal: AbortSignal): Promise<readonly HostEntry[]> {
+export async function readHosts(
+  path: string,
+  timeoutMs: number,
+  signal: AbortSignal,
+  bare: HostEntry['slots'] = 1,
+): Promise<readonly HostEntry[]> {
   try {
     const found = await stat(path)
     if (!found.isFile()) throw new Error('a folder or a pipe')
     const bytes = await readFile(path)
     const text = new TextDecoder(markedEncoding(bytes)).decode(bytes)
     // The content decides, because all files are executable on some disks.
-    if (!text.startsWith('#!') && !text.includes('\0')) return parseHostfile(text)
+    if (!text.startsWith('#!') && !text.includes('\0')) return parseHostfile(text, bare)
     if ((found.mode & 0o111) === 0) throw new Error('a program that is not executable (use chmod +x)')
-    return parseHostfile(await outputOf(resolve(path), timeoutMs, signal))
+    return parseHostfile(await outputOf(resolve(path), timeoutMs, signal), bare)
   } catch (error) {
     const expected = 'a file with lines such as a:8 or a slots=8, or a program that prints them'
     throw new ConfigError(shownText(`hostsFrom: cannot use ${path} — expected ${expected}, got ${(error as Error).message}`), {

@@ -20,7 +20,11 @@ import { HostPool, type Placement } from './host-pool.ts'
 import type { Described } from './run-config.ts'
 import { hasLostTaskWorkers } from './start-workers.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
-import { warnOfUnusedAccess } from './spread.ts'
+import { forgetHosts } from '../../fabric/hosts/ready-hosts.ts'
+import { hasOnlyHosts, fabricOf, choosesOnHosts, hasOpenWorkers } from '../../fabric/host-choice.ts'
+import { checkHostsOf } from './check-hosts-of.ts'
+import { warnOfShares } from './tell-placement.ts'
+import { savedWorkers } from './auto-workers.ts'
 
 export type JobSpec = SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number }
 
@@ -65,14 +69,13 @@ export class JobPlanner<Plan extends JobPlan> {
   placement: Placement | undefined
 
   constructor(spec: JobSpec, options: JobOptions, plan: PlanJob<Plan>) {
-    if ((spec.minWorkers ?? spec.hostsFrom) !== undefined) checkHostOptions(spec)
+    if ((spec.minWorkers ?? spec.hostsFrom) !== undefined || hasOnlyHosts(spec)) checkHostOptions(spec)
     // If the job has continued without a host, so does its run.
     const elastic = hasLostTaskWorkers(spec) ? { ...spec, minWorkers: spec.minWorkers ?? 1 } : spec
     this.pool = new HostPool(residentWorld() ? present({ workers: spec.workers }) : elastic)
     if (spec.minWorkers !== undefined && !this.pool.isElastic && !residentWorld())
       warn('minWorkers has no effect without hosts, because lost workers restart on this machine')
-    warnOfUnusedAccess(spec)
-    this.#spec = spec
+    this.#spec = elastic
     this.#options = options
     this.#plan = plan
   }
@@ -91,14 +94,23 @@ export class JobPlanner<Plan extends JobPlan> {
       onWaiting: (event: RunEvent) => tell(event, this.#options),
     }
     const lost = loss && { lostHosts: loss.hosts, silentHosts: loss.silentHosts }
-    let placements = current || pool.isElastic ? await pool.next({ ...request, ...lost }) : [undefined]
+    // The pool reads `hostsFrom`, and waits if it lists too few hosts.
+    if (!current && this.#spec.hostsFrom === undefined) await checkHostsOf(this.#spec, request.signal)
+    let placements = current || pool.isElastic || pool.chooses ? await pool.next({ ...request, ...lost }) : [undefined]
     // Only a Program depends on its first step.
     if (current?.job.kind === 'roles' && !pool.isElastic) return current
     if (current) closeCopies(current.job)
     for (;;) {
       const refusals: TuttiError[] = []
-      for (const placement of placements) {
+      for (let placement of placements) {
         let plan = await this.#tryPlan(placement, resume)
+        const saved = current || plan instanceof TuttiError ? undefined : this.#otherSavedWorkers(plan)
+        if (saved !== undefined) {
+          closeCopies((plan as Plan).job)
+          placement = (await pool.next({ ...request, fixedWorkers: saved }))[0]
+          plan = await this.#tryPlan(placement, resume)
+          if (plan instanceof TuttiError) throw plan
+        }
         // With another number of workers, the state of the survivors may replace the checkpoint.
         if (
           !(plan instanceof TuttiError) &&
@@ -111,6 +123,8 @@ export class JobPlanner<Plan extends JobPlan> {
         if (plan instanceof TuttiError) refusals.push(plan)
         else return this.#use(plan, placement)
       }
+      // The user may free some memory, and call again.
+      if (refusals[0] instanceof MemoryError && !current) forgetHosts()
       // More hosts cannot help if a number of workers is refused that has worked before.
       if (!current || placements.some((each) => each?.workers === current.described.spread.workers)) throw refusals[0]
       placements = await pool.next({ ...request, needsMore: true })
@@ -139,7 +153,16 @@ export class JobPlanner<Plan extends JobPlan> {
     this.pool.close()
   }
 
+  /** The number of workers that the checkpoint needs, if tutti has chosen another. */
+  #otherSavedWorkers({ system, described }: Plan): number | undefined {
+    const saved = choosesOnHosts(this.#spec) && recoveryOf(system).fixedWorkers !== undefined ? savedWorkers(this.#spec) : undefined
+    return saved === described.spread.workers ? undefined : saved
+  }
+
   #use(plan: Plan, placement: Placement | undefined): Plan {
+    if (!this.#first && this.pool.chooses) this.pool.settle(placement!)
+    // The idle hosts of an elastic run are its reserve.
+    else if (!this.#first && !this.pool.isElastic) warnOfShares(plan.described.spread)
     this.#first ??= plan
     this.#current = plan
     this.placement = placement
@@ -160,10 +183,11 @@ export class JobPlanner<Plan extends JobPlan> {
 /** The pool reads these options before planning checks them. */
 function checkHostOptions(spec: JobSpec): void {
   requireOptions('hosts', pickWorkerOptions(spec), spreadOptions)
-  const { fabric = 'threads', workers, minWorkers = 1, hostsFrom } = spec
+  const { workers, minWorkers = 1, hostsFrom } = spec
+  const fabric = fabricOf(spec)
   if (hostsFrom !== undefined && (fabric === 'threads' || fabric === 'virtual'))
     throw new ConfigError(`hostsFrom: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
-  const most = typeof workers === 'number' ? workers : hostsFrom === undefined ? 1 : Infinity
+  const most = typeof workers === 'number' ? workers : hasOpenWorkers(spec) ? Infinity : 1
   if (minWorkers > most && usesMpi(fabric))
     throw new ConfigError(`minWorkers: more than workers — expected at most ${most}, got ${minWorkers} (raise workers)`)
 }

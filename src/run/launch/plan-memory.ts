@@ -3,7 +3,7 @@ import { requireScratch } from '../../data/disk/scratch-file.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, MemoryError } from '../../base/errors.ts'
 import { type ProcessInfo, usesMpi } from '../../fabric/launch.ts'
-import { giveBackMemory, memoryFor, shortCount } from '../../base/memory/machine.ts'
+import { giveBackMemory, shortCount } from '../../base/memory/machine.ts'
 import { formatBytes, grouped } from '../../base/text/format.ts'
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
 import { evaluationBatchSize } from '../../engine/buffers/buffers.ts'
@@ -13,9 +13,7 @@ import { layOutProcess, type NeededRows, type ProcessNeeds } from '../../engine/
 import { windowStep } from '../../engine/rows/row-window.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Spread } from './spread.ts'
-import { taskWorkerBytes } from './start-workers.ts'
-import { freeOnHosts } from './free-on-hosts.ts'
-import { heldHere } from '../../engine/rows/data-reference.ts'
+import { type HostRoom, hostRooms } from './host-rooms.ts'
 
 /** A job, and the functions that count its memory. */
 export interface MemoryQuestion<J extends Job> {
@@ -32,9 +30,14 @@ export interface MemoryQuestion<J extends Job> {
   heapBytes?(job: J): number
 }
 
+/** The question for one host. */
+type OnHost<J extends Job> = MemoryQuestion<J> & { readonly room: HostRoom }
+
 /** The result of {@link planMemory}. */
 export interface MemoryPlan {
-  /** Expected peak of all processes on this host, including the driver. */
+  /** The host whose memory is scarcest, if the hosts have been checked. */
+  readonly fullestHost?: { readonly name: string; readonly freeBytes: number }
+  /** Expected peak of all processes on that host, or else on this one. */
   readonly memoryBytes: number
   /** The part of it that grows with the number of rows. */
   readonly rowBytes?: number
@@ -76,17 +79,34 @@ interface Usage {
  * @throws {MemoryError} with the options that help, if it fits in neither way
  */
 export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPlan & { readonly job: J } {
-  const { job, spread } = question
+  if (question.spread.memory !== undefined) giveBackMemory()
+  const plan = planOnHost(onFullestHost(question), true)
+  // A sample is planned before the workers are chosen, so more hosts may share its rows later.
+  return { ...plan, requireRoom: (factor) => void planOnHost(onFullestHost({ ...question, job: scaled(question.job, factor) }), false) }
+}
+
+/** All hosts train in the same way, so the one with the least room decides. */
+function onFullestHost<J extends Job>(question: MemoryQuestion<J>): OnHost<J> {
+  const { spread, job } = question
+  const all = hostRooms(spread, job).map((room) => ({ ...question, room }))
+  if (all.length === 1) return all[0]!
+  const shares = all.map((each) => {
+    const [{ workerBytes }, { takenBytes, freeBytes }] = [usageOf(each, job), each.room]
+    return (takenBytes + workerBytes) / Math.min(spread.memory ?? Infinity, takenBytes + freeBytes(workerBytes))
+  })
+  return all[shares.indexOf(Math.max(...shares))]!
+}
+
+/** @param isPlaced - Whether the workers will run on exactly these hosts */
+function planOnHost<J extends Job>(question: OnHost<J>, isPlaced: boolean): MemoryPlan & { readonly job: J } {
+  const { job, spread, room } = question
   const prefersPasses = spread.passes || question.prefersPasses === true
-  if (spread.memory !== undefined) giveBackMemory()
   const loaded = usageOf(question, job)
-  const features = spread.isLocal ? undefined : heldHere(job.data)?.features
-  const freeBytes = (features && freeOnHosts(features)) ?? memoryFor(loaded.workerBytes / safeShare).freeBytes
-  // Like the driver, the task workers of this host already have their memory.
-  const driverBytes = process.memoryUsage.rss() + (taskWorkerBytes() * spread.processesOnHost) / spread.processes
-  const limitBytes = Math.min(spread.memory ?? Infinity, driverBytes + freeBytes)
+  const { name, takenBytes } = room
+  const freeBytes = room.freeBytes(loaded.workerBytes / safeShare)
+  const limitBytes = Math.min(spread.memory ?? Infinity, takenBytes + freeBytes)
   const isSafe = ({ segmentBytes, workerBytes }: Usage, mostBytes = limitBytes): boolean =>
-    segmentBytes <= maximumSegmentBytes && driverBytes + workerBytes <= safeShare * mostBytes
+    segmentBytes <= maximumSegmentBytes && takenBytes + workerBytes <= safeShare * mostBytes
   const fitsWell = isSafe(loaded)
   const passes = fitsWell && !prefersPasses ? undefined : inPasses(question)
   if (spread.passes && !passes)
@@ -94,9 +114,9 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const chosen = passes && (prefersPasses || usageOf(question, passes).dataBytes < loaded.dataBytes) ? passes : job
   const usage = chosen === job ? loaded : usageOf(question, chosen)
   const limits: readonly Limit[] = [
-    { kind: 'option', mostBytes: spread.memory ?? Infinity, needOf: (each) => countedBytes(each, driverBytes) },
-    // Other hosts check their own memory.
-    { kind: 'free', mostBytes: spread.isLocal ? freeBytes : Infinity, needOf: ({ dataBytes }) => dataBytes },
+    { kind: 'option', mostBytes: spread.memory ?? Infinity, needOf: (each) => countedBytes(each, takenBytes) },
+    // Unknown hosts check their own memory.
+    { kind: 'free', mostBytes: spread.isLocal || (isPlaced && name) ? freeBytes : Infinity, needOf: ({ dataBytes }) => dataBytes },
     { kind: 'segment', mostBytes: maximumSegmentBytes, needOf: ({ segmentBytes }) => segmentBytes },
   ]
   const broken = limits.find(({ mostBytes, needOf }) => needOf(usage) > mostBytes)
@@ -107,10 +127,10 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const isFaster = ofFaster.dataBytes > usage.dataBytes && isSafe(ofFaster, spread.isLocal ? limitBytes : (spread.memory ?? Infinity))
   return {
     job: isFaster ? faster : chosen,
-    memoryBytes: Math.round(driverBytes + (isFaster ? ofFaster : usage).workerBytes),
+    memoryBytes: Math.round(takenBytes + (isFaster ? ofFaster : usage).workerBytes),
     rowBytes: Math.round(usageOf(question, scaled(chosen, 2)).dataBytes - usage.dataBytes),
-    ...(chosen !== job && !fitsWell && { inMemoryBytes: Math.round(driverBytes + loaded.workerBytes) }),
-    requireRoom: (factor) => void planMemory({ ...question, job: scaled(job, factor) }),
+    ...(chosen !== job && !fitsWell && { inMemoryBytes: Math.round(takenBytes + loaded.workerBytes) }),
+    ...(name !== undefined && { fullestHost: { name, freeBytes } }),
   }
 }
 
@@ -118,14 +138,15 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
  * The bytes that count against the option `memory`. No option makes idle processes smaller, so they do not count if the data needs little
  * memory. The run then warns that it exceeds the limit.
  */
-function countedBytes({ dataBytes, workerBytes }: Usage, driverBytes: number): number {
-  return dataBytes < littleBytes ? dataBytes : driverBytes + workerBytes
+function countedBytes({ dataBytes, workerBytes }: Usage, takenBytes: number): number {
+  return dataBytes < littleBytes ? dataBytes : takenBytes + workerBytes
 }
 
-function usageOf<J extends Job>({ spread, needsOf, heapBytes, hasBackend }: MemoryQuestion<J>, job: J): Usage {
-  const { workers, threadsPerProcess, processesOnHost, fabric } = spread
+function usageOf<J extends Job>({ spread, needsOf, heapBytes, hasBackend, room }: OnHost<J>, job: J): Usage {
+  const { workers, threadsPerProcess, fabric } = spread
+  const { firstProcess, processes: processesOnHost } = room
   const layouts = upTo(processesOnHost).map((at) => {
-    const ranks = upTo(threadsPerProcess).map((local) => at * threadsPerProcess + local)
+    const ranks = upTo(threadsPerProcess).map((local) => (firstProcess + at) * threadsPerProcess + local)
     return layOutProcess(needsOf(job, { ranks, worldSize: workers }))
   })
   const numWorkers = processesOnHost * threadsPerProcess
@@ -191,7 +212,7 @@ function nameOf({ system, job: { rows: plan } }: Pick<MemoryQuestion<Job>, 'syst
   return plan.rows === 0 ? system : `${system} on ${plan.name}, ${grouped(plan.rows)} rows × ${plan.width},`
 }
 
-function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes, needOf }: Limit, limits: readonly Limit[]): MemoryError {
+function tooLarge<J extends Job>(question: OnHost<J>, { kind, mostBytes, needOf }: Limit, limits: readonly Limit[]): MemoryError {
   const { job, takesPasses, needsOf, spread } = question
   const asked = usageOf(question, job)
   const askedBytes = needOf(asked)
@@ -213,7 +234,8 @@ function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes,
     rows === 0 && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
     rows > 0 && !takesPasses && `choose ${ableModels}`,
   ]
-  const reason = { option: 'the option memory', free: 'free on this machine', segment: 'the limit of one process' }[kind]
+  const free = `free on ${question.room.name ?? 'this machine'}`
+  const reason = { option: 'the option memory', free, segment: 'the limit of one process' }[kind]
   const what = nameOf(question)
   const expected = `at most ${formatBytes(mostBytes)} (${reason})`
   const text = faultText(

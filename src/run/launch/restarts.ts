@@ -8,6 +8,7 @@ import { residentWorld } from '../../fabric/mpi/resident.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import type { Launched } from './assemble-record.ts'
 import type { JobPlan } from './job-planner.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
 
 /** Without the option `restarts`, a run ends after this many restarts in a row that reach no new step. */
 const mostFruitless = 3
@@ -35,7 +36,7 @@ export class Restarts {
     const { fabric, faults = [], restarts = faults.length > 0 || fabric === 'virtual' ? 0 : undefined } = spec
     this.faults = faults
     this.#limit = restarts
-    this.#hasProcesses = usesMpi(fabric)
+    this.#hasProcesses = usesMpi(fabricOf(spec))
     this.#isResident = this.#hasProcesses && residentWorld() !== undefined
     this.areOn = restarts !== 0 && !this.#isResident
     const unused = (['restarts', 'minWorkers', 'hostsFrom'] as const).find((name) => spec[name])

@@ -11,6 +11,7 @@ import { withoutLogins } from '../../fabric/broker/broker-url.ts'
 import { mpirunVersion } from '../../fabric/requirements.ts'
 import type { MemoryPlan } from './plan-memory.ts'
 import type { Spread } from './spread.ts'
+import { usesMpi } from '../../fabric/launch.ts'
 
 /** The names and settings of a run, for its record. */
 export interface Described
@@ -66,7 +67,9 @@ export function runConfig(job: RecordedJob, described: Described, startedAt: Dat
       threads: spread.workers,
       memoryBytes: described.memoryBytes,
       ...present({ rowBytes: described.rowBytes, limitBytes: spread.memory, inMemoryBytes: described.inMemoryBytes }),
-      freeBytes: memory.freeBytes,
+      freeBytes: described.fullestHost?.freeBytes ?? memory.freeBytes,
+      ...(usesMpi(spread.fabric) &&
+        present({ processes: spread.processes, numHosts: spread.shares?.length, host: described.fullestHost?.name })),
       ...pick(described, 'bytesPerStep', 'steps', 'expectedSeconds'),
     },
     machine: machineInfo(versions, memory),

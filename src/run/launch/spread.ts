@@ -2,7 +2,7 @@ import { warn } from '../../base/warn.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { fabricNames, usesMpi } from '../../fabric/launch.ts'
 import { checkLaunch } from '../../fabric/launchers/index.ts'
-import { leavesThisHost, numberOfHosts } from '../../fabric/mpi/host-list.ts'
+import { leavesThisHost, numberOfHosts, type HostSlots, workersOnHosts, hybridThreads, processHosts } from '../../fabric/mpi/host-list.ts'
 import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
 import { nearestName } from '../../base/nearest-name.ts'
@@ -11,6 +11,8 @@ import type { RunConfig } from '../../engine/records/record.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import type { SpreadOptions, WorkerOptions } from '../options/spec.ts'
 import { ownersOf } from '../owners.ts'
+import { accessOf, type HostAccess } from '../../fabric/hosts/host-access.ts'
+import { hasOnlyHosts, fabricOf, choosesOnHosts, hasOpenWorkers } from '../../fabric/host-choice.ts'
 
 /** The distribution of the workers over processes and threads. */
 export interface Spread {
@@ -23,6 +25,9 @@ export interface Spread {
   readonly isLocal: boolean
   /** Processes on one host, if all hosts have equally many. */
   readonly processesOnHost: number
+  /** The hosts that get workers, with their numbers. Undefined if only mpirun knows them. */
+  readonly shares?: readonly HostSlots[] | undefined
+  readonly access?: HostAccess
   /** The option `memory`, in bytes. */
   readonly memory: number | undefined
   /** The option `passes`. */
@@ -31,6 +36,9 @@ export interface Spread {
 }
 
 const paradigms = { virtual: 'virtual', threads: 'parallel', mpi: 'distributed', hybrid: 'hybrid' } as const
+
+/** With these options, mpirun does not fill the hosts in their order. */
+const placingOption = /^--?(map-by|N|n?pernode|bynode|rankfile|nolocal)$|^rmaps_/
 
 /** The number of workers is limited, because row assignments and memory layouts have an entry for each. */
 const maxWorkers = 65_536
@@ -46,9 +54,9 @@ export function workersOf({ workers = 1 }: SpreadOptions): number {
   throw new ConfigError(`workers: expected ${expected}, got ${shown(workers)}`, { option: 'workers' })
 }
 
-/** The option `workers` for a run within another call. It stays open if the user has left the number to `hostsFrom`. */
+/** The option `workers` for a run within another call. It stays open if the user has left the number to the hosts. */
 export function workersFor(options: SpreadOptions, count: number): Pick<SpreadOptions, 'workers'> {
-  return givenWorkers(options) === undefined && options.hostsFrom !== undefined ? {} : { workers: count }
+  return hasOpenWorkers(options) ? {} : { workers: count }
 }
 
 /** Checks the options for workers, fabric and hosts. @throws {ConfigError} if one is invalid */
@@ -58,8 +66,9 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
     const each = { threadsPerProcess: 1, processesOnHost: 1, isLocal: false, memory: memoryOf(options), passes: false }
     return { fabric: 'sites', paradigm: 'distributed', workers: names.length, processes: names.length, hosts: names, ...each }
   }
-  const workers = workersOf(options)
-  const fabric = options.fabric ?? 'threads'
+  // Until the hosts have been asked, the options are checked for one process.
+  const workers = choosesOnHosts(options) ? (options.threadsPerProcess ?? 1) : workersOf(options)
+  const fabric = fabricOf(options)
   if (!fabricNames.includes(fabric)) {
     const nearest = nearestName(String(fabric), fabricNames)
     throw new ConfigError(
@@ -78,13 +87,13 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
       throw new ConfigError(`fault: there is no rank ${rank} — expected ${expected} (or more --workers)`, { rank, workers })
     }
   }
-  const hosts = options.hosts ?? []
+  const hosts = (options.hosts ?? []).map((host) => (hasOnlyHosts(options) && /^[^:]+$/.test(host) ? `${host}:*` : host))
   if (hosts.length > 0 && !usesMpi(fabric))
     throw new ConfigError(`hosts: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
   if (options.mpirunArgs?.length && !usesMpi(fabric)) warn(`mpirunArgs has no effect on the fabric ${fabric} (choose mpi or hybrid)`)
   const threadsPerProcess =
     fabric === 'hybrid'
-      ? (options.threadsPerProcess ?? Math.max(1, Math.ceil(workers / Math.max(numberOfHosts(hosts), 2))))
+      ? (options.threadsPerProcess ?? hybridThreads(workers, hosts))
       : fabric === 'mpi'
         ? 1
         : ((fabric === 'virtual' ? options.threadsPerProcess : undefined) ?? workers)
@@ -98,7 +107,7 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
     )
   }
   const { faults: _, ...launched } = options
-  checkLaunch({ ...launched, fabric, workers, threadsPerProcess })
+  checkLaunch({ ...launched, ...(options.hosts && { hosts }), fabric, workers, threadsPerProcess })
   const processes = workers / threadsPerProcess
   const paradigm = workers === 1 && fabric !== 'virtual' ? 'solo' : paradigms[fabric]
   // If mpirun started this process, only mpirun knows the hosts.
@@ -106,6 +115,9 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
   const isLocal = fabric === 'threads' || fabric === 'virtual' || (here === all && !leavesThisHost(options.hosts, options.mpirunArgs))
   const numHosts = isLocal ? 1 : namedHosts(options.hosts, options.mpirunArgs ?? []).length || numberOfHosts(hosts)
   const processesOnHost = Math.min(processes, Number(here ?? Math.ceil(processes / numHosts)))
+  const isInOrder = hosts.length > 0 && here === undefined && !options.mpirunArgs?.some((arg) => placingOption.test(arg))
+  const slots = isInOrder && (fabric === 'hybrid' ? processHosts(hosts, processes, threadsPerProcess) : hosts)
+  const shares = slots ? workersOnHosts(slots, processes, threadsPerProcess) : undefined
   return {
     fabric,
     workers,
@@ -114,6 +126,8 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
     hosts,
     isLocal,
     processesOnHost,
+    shares,
+    access: accessOf(options),
     memory: memoryOf(options),
     passes: options.passes === true,
     paradigm,

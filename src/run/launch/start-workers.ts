@@ -18,6 +18,9 @@ import { awaitedResults, blockingResults } from '../tasks/run-call.ts'
 import { Scheduler } from '../tasks/scheduler.ts'
 import { givenWorkers, memoryOf, spreadOf, warnOfUnusedAccess } from './spread.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
+import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import { hasOnlyHosts, fabricOf } from '../../fabric/host-choice.ts'
+import { slurmSlots } from '../../fabric/mpi/slurm-slots.ts'
 
 /** The memory that allows one more thread. A thread with its split takes about half of it, and training needs the rest. */
 const bytesPerThread = 2 ** 28
@@ -49,7 +52,7 @@ export function startWorkers(options: SpreadOptions = {}): TaskWorkers {
   const shared = bySettings.get(key) ?? { scheduler: new Scheduler(settings), users: new Set() }
   bySettings.set(key, shared)
   shared.scheduler.start()
-  return workersOn(shared, isLocal, usesMpi(settings.fabric), options.timeoutMs)
+  return workersOn(shared, isLocal, usesMpi(fabricOf(settings)), options.timeoutMs)
 }
 
 /** Limits the calls on some workers until the result is disposed. The widest limit applies, because an inner fit has only a share. */
@@ -71,8 +74,12 @@ function settingsOf(options: SpreadOptions): { readonly settings: Settings; read
   const { threadsPerProcess, hostsFrom, minWorkers, restarts, timeoutMs } = options
   const hosts = options.hosts?.length ? options.hosts : undefined
   const given = givenWorkers(options)
+  if (hasOnlyHosts(options) && !startedByMpi()) {
+    const { workers: _, ...open } = pickWorkerOptions(options)
+    return { settings: { ...open, ...present({ workers: given }) }, isLocal: false }
+  }
   // The number of slots may not be divisible into equal processes.
-  const fabric = options.fabric === 'hybrid' && (given ?? threadsPerProcess) === undefined ? 'mpi' : (options.fabric ?? 'threads')
+  const fabric = options.fabric === 'hybrid' && (given ?? threadsPerProcess) === undefined ? 'mpi' : fabricOf(options)
   const placed = { fabric, ...accessOf(options), ...present({ threadsPerProcess, hosts, timeoutMs }) }
   const workers = given ?? numberOfSlots(placed)
   // With `hostsFrom`, the slots are not known yet.
@@ -92,7 +99,7 @@ function settingsOf(options: SpreadOptions): { readonly settings: Settings; read
 
 function numberOfSlots({ fabric, hosts, mpirunArgs = [], threadsPerProcess = 1 }: SpreadOptions): number {
   const cores = Math.min(mostThreads, availableCores())
-  const allocated = Number(process.env['SLURM_NTASKS'] ?? numberOfHosts(hosts))
+  const allocated = sumOf(slurmSlots()) || numberOfHosts(hosts)
   const named = usesMpi(fabric) ? namedSlots(hosts, mpirunArgs, hosts ? cores * hosts.length : allocated) : []
   const numProcesses = (slots: number): number => Math.max(1, Math.floor(slots / threadsPerProcess))
   return threadsPerProcess * (named.reduce((sum, { slots }) => sum + numProcesses(Number(slots)), 0) || numProcesses(cores))

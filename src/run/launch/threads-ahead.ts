@@ -4,10 +4,11 @@ import { hasOrtLibrary, sendNoTelemetry } from '../../nn/runtime/ort-library.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import { givenWorkers, type Spread } from './spread.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
 
 /** Starts the threads of a run before its options are checked. Planning and loading the rows then hide their start. */
 export function threadsAhead(options: SpreadOptions | undefined): AsyncDisposable | undefined {
-  const { fabric = 'threads', memory } = options ?? {}
+  const [fabric, memory] = [fabricOf(options ?? {}), options?.memory]
   const workers = givenWorkers(options ?? {}) ?? 1
   // The memory plan would count the threads twice: as workers, and as a part of this process.
   if (fabric !== 'threads' || memory !== undefined || !Number.isInteger(workers)) return undefined

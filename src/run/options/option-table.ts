@@ -5,10 +5,10 @@ import type { OptionTable } from '../../base/option-checks.ts'
 export const spreadOptions = {
   system: { doc: 'The id of a system, or a custom system' },
   systemOptions: { doc: 'Options of the system, by name', kind: 'object' },
-  fabric: { doc: 'Where workers run', default: 'threads' },
+  fabric: { doc: 'Where workers run', default: 'threads, or mpi with hosts' },
   workers: {
     doc: 'Number of workers, or `auto` for the fastest number that changes only rounding errors',
-    default: 1,
+    default: '1, or the slots of hosts without a fabric',
     words: ['auto'],
     kind: 'count',
   },
@@ -17,7 +17,10 @@ export const spreadOptions = {
     default: 'one process per host, and at least two processes',
     kind: 'count',
   },
-  hosts: { doc: 'Hosts and their numbers of slots, as for mpirun', kind: 'array' },
+  hosts: {
+    doc: 'Hosts that ssh reaches, with optional slots; a name alone means all its cores, but one slot if you set a fabric',
+    kind: 'array',
+  },
   hostsFrom: { doc: 'A file that lists the hosts, or a program that prints them', kind: 'localPath' },
   minWorkers: {
     doc: 'Continue on the remaining hosts, if they have at least this many workers',
@@ -134,6 +137,8 @@ export const compareSpec = {
   network: spreadOptions.network,
   hosts: spreadOptions.hosts,
   mpirunArgs: spreadOptions.mpirunArgs,
+  ports: spreadOptions.ports,
+  kit: spreadOptions.kit,
   timeoutMs: spreadOptions.timeoutMs,
   reproducible: spreadOptions.reproducible,
   restarts: spreadOptions.restarts,

@@ -27,13 +27,13 @@ export interface SpreadOptions {
   readonly system?: string | AnySystem
   /** Options of the system, by name. */
   readonly systemOptions?: Readonly<Record<string, unknown>>
-  /** Where workers run. @default threads */
+  /** Where workers run. @default threads, or mpi with hosts */
   readonly fabric?: FabricName
-  /** Number of workers, or `auto` for the fastest number that changes only rounding errors. @default 1 */
+  /** Number of workers, or `auto` for the fastest number that changes only rounding errors. @default 1, or the slots of hosts without a fabric */
   readonly workers?: Count | 'auto'
   /** Worker threads in each process, for the fabric `hybrid`. On `virtual`, it is the number of workers of a simulated host. @default one process per host, and at least two processes */
   readonly threadsPerProcess?: Count
-  /** Hosts and their numbers of slots, as for mpirun. For example, `['a:8', 'b:8']`. */
+  /** Hosts that ssh reaches, with optional slots; a name alone means all its cores, but one slot if you set a fabric. For example, `['a', 'user@b:8']`. */
   readonly hosts?: readonly string[]
   /** A file that lists the hosts, or a program that prints them. It is read again during the run, which grows or shrinks with the list. */
   readonly hostsFrom?: LocalPath

@@ -6,6 +6,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { systems } from '../../systems/index.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { learnsAsOne, plan, type PlanOptions, trainsNetworks, type Way } from './plan.ts'
+import { hasOpenWorkers } from '../../fabric/host-choice.ts'
 
 /** A system, and a one-line reason for choosing it. */
 export interface ChosenSystem {
@@ -20,8 +21,7 @@ export interface ChosenSystem {
 export async function chooseSystem(given: TrainSpec, options: PlanOptions = {}): Promise<ChosenSystem> {
   const { system: _, ...rest } = given
   const spec = withChosenWorkers(rest, () => trainingSize(prepareModelAndRows(rest)))
-  if (givenWorkers(spec) === undefined && spec.hostsFrom !== undefined)
-    return { system: 'bsp', reason: 'auto: bsp, for any number of workers' }
+  if (hasOpenWorkers(spec)) return { system: 'bsp', reason: 'auto: bsp, for any number of workers' }
   if ((givenWorkers(spec) ?? 1) === 1) return { system: 'solo', reason: 'auto: solo, for one worker' }
   const all = Object.values(systems)
   const { ways, leftOut } = await plan({ ...spec, systems: all.filter((each) => trainsNetworks(each) && learnsAsOne(each)) }, options)

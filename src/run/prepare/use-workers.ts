@@ -17,6 +17,7 @@ import { callingThread } from '../../data/splits/calling-thread.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { warn } from '../../base/warn.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
 
 const largeTensors = (datasets: readonly unknown[]): Tensor[] =>
   datasets.filter(isDataset).flatMap(({ features, target }) => (hasRecipe(features) ? [features, target!].filter(hasRecipe) : []))
@@ -55,9 +56,10 @@ function attachThreads(tensors: readonly Tensor[], options: AutoOptions): void {
 const workersOfTensor = (tensor: Tensor): TaskWorkers => workersOfRows(datasetOf(tensor)) ?? callingThread
 
 /** The passes stay with the workers that have read a table, because its files may have changed since then. */
-function warnOfLocalRows(tensor: Tensor, { fabric, hosts, hostsFrom }: AutoOptions): void {
+function warnOfLocalRows(tensor: Tensor, options: AutoOptions): void {
+  const { hosts, hostsFrom } = options
   const isFromFiles = rootOf(lazyOf(tensor)!.recipe!).kind === 'kept'
-  if (!isFromFiles || !workersOfTensor(tensor).isLocal || !usesMpi(fabric) || startedByMpi()) return
+  if (!isFromFiles || !workersOfTensor(tensor).isLocal || !usesMpi(fabricOf(options)) || startedByMpi()) return
   if (hostsFrom !== undefined || (Array.isArray(hosts) && numberOfHosts(hosts) > 1))
     warn('hosts: the table was read on this host, so the other hosts only train (give fabric and hosts to readFile, too)')
 }
@@ -65,7 +67,8 @@ function warnOfLocalRows(tensor: Tensor, { fabric, hosts, hostsFrom }: AutoOptio
 /** Lets the workers keep the preprocessed rows of large tables until the result is disposed, if the run can then reach them. */
 export function keepPrepared(datasets: readonly unknown[], options: AutoOptions, signal?: AbortSignal): Disposable {
   const passes = datasets.map((data) => shareOutPasses(data, options))
-  const { fabric, hosts, hostsFrom, mpirunArgs } = options
+  const { hosts, hostsFrom, mpirunArgs } = options
+  const fabric = fabricOf(options)
   const staysHere = (): boolean => !(usesMpi(fabric) && (hostsFrom !== undefined || startedByMpi() || leavesThisHost(hosts, mpirunArgs)))
   const isReachable = (tensor: Tensor): boolean => workersOfRows(datasetOf(tensor))?.isLocal === false || staysHere()
   return together([...passes, keepWhenRead(largeTensors(datasets).filter(isReachable), signal)])

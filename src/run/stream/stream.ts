@@ -40,6 +40,8 @@ import type { Source } from './sources/source.ts'
 import { type DriverParts, StreamDriver } from './stream-driver.ts'
 import { modelFile } from './stream-model.ts'
 import { readingNames, streamChecks, type StreamRun, type StreamSpec, taskNames } from './stream-spec.ts'
+import { hasOnlyHosts } from '../../fabric/host-choice.ts'
+import { checkHostsOf } from '../launch/check-hosts-of.ts'
 
 /**
  * Predicts each row of a source and then learns from it, in constant memory. It resolves when the source ends or `signal` is aborted.
@@ -87,6 +89,7 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
     if (given[option] !== undefined && spec[needed] === undefined) warn(spec, `${option} has no effect without ${needed}`)
   if (signal?.aborted) throw new AbortError('stream: aborted before the start, so nothing was learned')
 
+  if (hasOnlyHosts(spec)) await checkHostsOf(spec, signal)
   const closing = new AbortController()
   const from = saved?.place.file && { ...saved.place, file: saved.place.file }
   const isUntyped = saved && !saved.table.csv?.types

@@ -8,6 +8,7 @@ import type { MessagePort } from 'node:worker_threads'
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { TaskAddress } from '../../data/splits/task.ts'
 import type { WorkerOptions } from '../options/spec.ts'
+import type { PassedCheck } from '../../fabric/hosts/ready-hosts.ts'
 
 /** The options that say where task workers run. */
 export type Settings = Omit<WorkerOptions, 'workers'> & { readonly workers?: number }
@@ -44,6 +45,7 @@ export type ToSupervisor = 'start' | 'stop'
 export type FromSupervisor =
   | { readonly type: 'started'; readonly workers: readonly { readonly id: number; readonly port: MessagePort }[] }
   | { readonly type: 'lost'; readonly ids: readonly number[]; readonly error: ErrorJSON }
+  | { readonly type: 'checked'; readonly checks: readonly PassedCheck[] }
   | { readonly type: 'failed'; readonly error: ErrorJSON }
   | { readonly type: 'warning'; readonly text: string }
 
@@ -56,6 +58,8 @@ export interface Line {
 
 export interface SupervisorData extends Line {
   readonly settings: Settings
+  /** The hosts that the calling thread has checked. */
+  readonly checks: readonly PassedCheck[]
   /** Becomes 1 when the workers have ended. */
   readonly hasStopped: Int32Array
 }

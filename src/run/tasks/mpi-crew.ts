@@ -7,6 +7,9 @@ import { HostPool, type Placement } from '../launch/host-pool.ts'
 import { spreadOf } from '../launch/spread.ts'
 import { type Crew, type FromWorker, type SupervisorData, sendUp, type ToWorker } from './messages.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
+import { passedChecks, addChecks } from '../../fabric/hosts/ready-hosts.ts'
+import { checkHostsOf } from '../launch/check-hosts-of.ts'
+import { warnOfShares } from '../launch/tell-placement.ts'
 
 /** Task workers under one mpirun. MPI ends all of them if one is lost, and the next start uses the hosts that still respond. */
 export class MpiCrew implements Crew {
@@ -19,6 +22,7 @@ export class MpiCrew implements Crew {
 
   constructor(data: SupervisorData) {
     this.#data = data
+    addChecks(data.checks)
     this.#hosts = new HostPool({ minWorkers: 1, ...data.settings })
   }
 
@@ -34,21 +38,27 @@ export class MpiCrew implements Crew {
   }
 
   async #place(): Promise<Placement | undefined> {
-    const { hostsFrom, minWorkers } = this.#data.settings
-    if (this.#numStarted === 0 && (hostsFrom ?? minWorkers) === undefined) return undefined
+    const { settings } = this.#data
+    const isFirst = this.#numStarted === 0
+    if (isFirst && settings.hostsFrom === undefined) await checkHostsOf(settings, this.#stop.signal)
+    if (isFirst && (settings.hostsFrom ?? settings.minWorkers) === undefined && !this.#hosts.chooses) return undefined
     const [placement] = await this.#hosts.next({
       lostHosts: this.#loss?.hosts,
       silentHosts: this.#loss?.silentHosts,
       signal: this.#stop.signal,
       onWaiting: ({ message }) => sendUp(this.#data, { type: 'warning', text: message }),
     })
+    if (isFirst && this.#hosts.chooses) this.#hosts.settle(placement!)
     return placement
   }
 
   async #launch(placement: Placement | undefined): Promise<void> {
     const settings = { ...this.#data.settings, ...placement }
     const { fabric = 'mpi', hosts, timeoutMs, restarts } = settings
-    const { workers, threadsPerProcess, isLocal } = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
+    const spread = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
+    const { workers, threadsPerProcess, isLocal } = spread
+    if (placement === undefined) warnOfShares(spread)
+    sendUp(this.#data, { type: 'checked', checks: passedChecks() })
     const firstId = this.#numStarted
     const relays = Array.from({ length: workers }, () => new Relay(this.#numStarted++))
     sendUp(this.#data, { type: 'started', workers: relays.map(({ id, farPort }) => ({ id, port: farPort })) })

@@ -9,6 +9,7 @@ import { answerAtOnce } from '../../data/splits/answer-worker.ts'
 import type { Call, OpenItem } from './call.ts'
 import type { FromSupervisor, FromWorker, Outcome, Results, Settings, ToWorker } from './messages.ts'
 import { Supervisor } from './supervisor.ts'
+import { addChecks, outdateChecks } from '../../fabric/hosts/ready-hosts.ts'
 
 interface Bunch {
   readonly call: Call
@@ -175,6 +176,7 @@ export class Scheduler {
   #fromSupervisor(message: FromSupervisor): void {
     if (message.type === 'warning') warn(message.text)
     else if (message.type === 'failed') void this.stop(message.error)
+    else if (message.type === 'checked') addChecks(message.checks)
     else if (message.type === 'lost') this.#lose(message.ids, message.error)
     else for (const { id, port } of message.workers) this.#add(id, port)
     this.dispatch()
@@ -187,6 +189,7 @@ export class Scheduler {
   }
 
   #lose(ids: readonly number[], error: ErrorJSON): void {
+    outdateChecks()
     const lost = ids.flatMap((id) => this.#members.get(id) ?? [])
     for (const id of ids) this.#members.delete(id)
     for (const { port, bunches } of lost) {

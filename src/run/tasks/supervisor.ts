@@ -4,6 +4,7 @@ import { errorToJSON, TransportError } from '../../base/errors.ts'
 import { processState } from '../../base/memory/once-a-process.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { FromSupervisor, Settings, SupervisorData, ToSupervisor } from './messages.ts'
+import { passedChecks } from '../../fabric/hosts/ready-hosts.ts'
 
 /** Maximum time that the end of the program waits for the workers, in ms. */
 const leaveMs = 1000
@@ -25,7 +26,7 @@ export class Supervisor {
 
   constructor(settings: Settings, receive: (message: FromSupervisor) => void) {
     const { port1, port2 } = new MessageChannel()
-    const workerData: SupervisorData = { settings, port: port2, bell: this.#bell, hasStopped: this.#hasStopped }
+    const workerData: SupervisorData = { settings, checks: passedChecks(), port: port2, bell: this.#bell, hasStopped: this.#hasStopped }
     // Create the shared state of `onceAProcess` first, so that the new threads inherit it.
     processState()
     this.#thread = new Worker(new URL('./supervisor-thread.js', import.meta.url), { workerData, transferList: [port2], execArgv: [] })

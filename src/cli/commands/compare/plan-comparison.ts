@@ -14,7 +14,7 @@ import { flagOf, type Output } from '../../terminal/output.ts'
 import { type CompareSettings, limitsOf, ownDataOptions, parseSystem } from '../../options/compare-options.ts'
 import { refuseForListed } from '../../options/run-options.ts'
 import { loadCase } from '../../../experiments/compare/case-workload.ts'
-import { casesOf, ownTaskOf } from '../../../experiments/compare/list-cases.ts'
+import { casesOf, ownTaskOf, leavesFabricToHosts, defaultFabric } from '../../../experiments/compare/list-cases.ts'
 import type { SystemVariant } from '../../../experiments/compare/spec.ts'
 import { trainOverrides, untilOf } from '../../options/workload-options.ts'
 import { present } from '../../../base/present.ts'
@@ -55,11 +55,12 @@ export async function planComparison(settings: CompareSettings, output: Output):
 }
 
 /** The lists that apply if a spec has none of its own. The preset has no lists. */
-export function defaultLists({ cases, workloads, forecast }: CompareSpec): CompareSettings {
+export function defaultLists(spec: CompareSpec): CompareSettings {
+  const { cases, workloads } = spec
   if (cases) return {}
   const [first = defaultSystems, ...others] = workloads?.map((id) => findWorkload(id).defaultSystems) ?? []
   const systems = others.every((ids) => ids.join() === first.join()) ? [...new Set(first)] : undefined
-  return { workers: [1, 2], rows: ['all'], fabrics: [forecast ? 'virtual' : 'threads'], ...present({ systems }) }
+  return { ...(!leavesFabricToHosts(spec) && { workers: [1, 2], fabrics: [defaultFabric(spec)] }), rows: ['all'], ...present({ systems }) }
 }
 
 /** Reads the file of `--data`. `--rows` counts training rows, so the whole file is read. */

@@ -16,6 +16,8 @@ import { findBackground } from './find-background.ts'
 import { spreadOf } from '../../options/run-options.ts'
 import { type Opened, openAnswerer } from '../../../estimators/predict/open-answerer.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
+import { hasOnlyHosts } from '../../../fabric/host-choice.ts'
+import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
 
 const formats = ['.svg', '.html'] as const
 
@@ -34,6 +36,7 @@ export async function runExplain(from: string, file: string | undefined, flags: 
   const target = sink && format && { sink, format }
   if (flags.by) return await (await import('./explain-workers.ts')).explainWorkers(from, { flags, output, signal, target, table })
   const source = findModelToUse('explain', from)
+  if (hasOnlyHosts(flags)) await checkHostsOf(spreadOf({ ...flags }), signal)
   await using opened = await openAnswerer('explain', source)
   if (opened.kind === 'stream' || opened.kind === 'forecaster' || opened.answerer.inputs.kind === 'texts') {
     const got = opened.kind === 'stream' ? 'the model of a stream' : opened.kind === 'forecaster' ? 'a forecaster' : 'one that reads texts'

@@ -20,6 +20,7 @@ import { showLoading } from '../../files/show-loading.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 import type { FitFlags } from './fit-flags.ts'
+import { choosesOnHosts } from '../../../fabric/host-choice.ts'
 
 /** The options of estimators that can list columns, in the spellings of `--set`. */
 const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attributes|init)$/i
@@ -33,7 +34,7 @@ export async function loadForFit(
 ): Promise<Dataset> {
   const { estimator: id } = options
   const classes = id === undefined ? {} : estimatorClasses(id)
-  const check: RoomCheck = (sample, factor) => requireRoom(sample, factor, options)
+  const check: RoomCheck = async (sample, factor) => (choosesOnHosts(options) ? undefined : await requireRoom(sample, factor, options))
   const listed = await loadListed(from, settings, output, check)
   const unlabelled = classes.classes && takesUnlabelled(classes.classes.prototype as object) ? 'keep' : 'drop'
   const fixesColumns = Object.entries(options.set ?? {}).some(([name, value]) => columnOptions.test(name) && typeof value === 'object')

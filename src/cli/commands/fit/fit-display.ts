@@ -14,6 +14,7 @@ import { createProgress, lateProgress, type Progress } from '../../terminal/prog
 import { noteChange, RunDisplay } from '../run/run-display.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 import type { StageClock } from '../../../base/stage-clock.ts'
+import { choosesOnHosts } from '../../../fabric/host-choice.ts'
 
 interface DisplayFacts {
   readonly clock: StageClock
@@ -111,11 +112,11 @@ export class FitDisplay implements WorkflowListener, Disposable {
     // Ctrl-C must leave no processes behind.
     this.#stop.listen(event.type === 'preflight' ? undefined : this.#facts.saving)
     if (event.type === 'unsaved' && event.what === 'record' && this.stage !== 'refit') endWith(exitCodes.failed)
-    if (event.type === 'preflight' && this.#options.hostsFrom !== undefined) this.#workers = event.preflight.ranks
+    const isOpen = this.#options.hostsFrom !== undefined || choosesOnHosts(this.#options)
+    if (event.type === 'preflight' && isOpen) this.#workers = event.preflight.ranks
     if (event.type === 'restarted') {
       // A search may have an extra rank that only assigns trials.
-      if (this.stage === 'search' && this.#options.hostsFrom === undefined)
-        event = { ...event, workers: Math.min(event.workers, searchWorkers(this.#options)) }
+      if (this.stage === 'search' && !isOpen) event = { ...event, workers: Math.min(event.workers, searchWorkers(this.#options)) }
       this.#workers = event.workers
       // The next bar of a search has the new title.
       if (this.stage === 'search') this.close()

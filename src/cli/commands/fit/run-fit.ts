@@ -28,6 +28,7 @@ import { printFit } from './fit-report.ts'
 import { isPretrained } from '../../../engine/records/find-model.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { withHostWorkers } from '../../../estimators/automl/search-models.ts'
+import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
 
 /** Runs `tutti fit`: reads the data, runs the workflow of the library, and prints its result. */
 export async function runFit(flags: FitFlags, context: CommandContext): Promise<void> {
@@ -37,6 +38,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   const options = await optionsOf(flags, settings)
   const { estimator } = options
   const dir = chooseFolder(flags, estimator ?? 'best', output)
+  await checkHostsOf(options, stop.signal)
   using clock = showStages(context)
   clock.enter('read')
   const data = await loadForFit(flags, settings, { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) }, output)

@@ -35,6 +35,7 @@ import { noteChange } from '../run/run-display.ts'
 import type { RunEvent } from '../../../run/options/events.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
 import { showStages } from '../../terminal/show-stages.ts'
+import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
 
 /** Runs `tutti fit --time`. */
 export async function fitSeries(flags: FitFlags, command: Command, context: CommandContext): Promise<void> {
@@ -46,6 +47,7 @@ export async function fitSeries(flags: FitFlags, command: Command, context: Comm
   const dir = chooseFolder(flags, 'forecast', output)
   if (!overwrite && resume === undefined && existsSync(join(dir, 'model.safetensors')))
     throw new ConfigError(`fit: ${dir} contains a model — expected a new folder (choose another --out, or overwrite it with --force)`)
+  await checkHostsOf(spreadOf(settings))
   using clock = showStages(context)
   clock.enter('read')
   const table = await readSeries(flags.data, options, settings, output)

@@ -22,6 +22,7 @@ import { openTableFile, type TableFile } from '../../../data/tables/table-file.t
 import { noteChange } from '../run/run-display.ts'
 import { cellAt } from '../../../data/tables/cells.ts'
 import { isTyped } from '../../../data/tables/table-format.ts'
+import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
 
 /** Some rows as they are in their file, by their number from 0. */
 interface FileRows {
@@ -52,6 +53,7 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
   using stop = interrupts()
   const settings = settingsOf(flags, shared) as RunSettings
   const { seed } = settings
+  await checkHostsOf(spreadOf(settings), stop.signal)
   await using file = flags.output === undefined ? undefined : await openTableFile(flags.output, output, flags)
   const data = await readFeatures(flags.data, { ...settings, unlabelled: 'keep' }, output)
   await noteAssumptions(data, undefined, output, isTable(data) ? data : undefined)

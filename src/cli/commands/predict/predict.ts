@@ -81,7 +81,7 @@ export const addPredict: AddCommand = (program, context) => {
       '\nExamples:\n  tutti predict runs/my-run data/mnist/t10k-images-idx3-ubyte.gz --top 3\n' +
         '  tutti predict runs/my-run new-people.csv --keep id -o answers.csv\n' +
         '  tutti predict runs/my-run new-people.csv --keep-all -o answers.xlsx\n' +
-        '  tutti predict runs/my-run new-people.csv -o scored/ --fabric mpi --hosts a:8,b:8\n' +
+        '  tutti predict runs/my-run new-people.csv -o scored/ --hosts a,b\n' +
         '  tutti predict iris.onnx measured.csv --target species -o classes.csv\n' +
         '  tutti predict hf:sentence-transformers/all-MiniLM-L6-v2 reviews.csv --text text -o vectors.csv\n' +
         '  tutti predict hf:distilbert/distilgpt2 --input "Once upon a time" --tokens 20',

@@ -21,6 +21,7 @@ import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { openTableFile } from '../../../data/tables/table-file.ts'
 import { noteChange } from '../run/run-display.ts'
+import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
 
 /** The parsed flags of `tutti rules`. */
 export interface RulesFlags extends Readonly<Record<string, unknown>>, BasketFileOptions, AssociationOptions {
@@ -46,6 +47,8 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
   if (out !== undefined && !flags.resume && !flags.force) requireFreeRunFolder(out)
   const given = (...names: string[]) => Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name)))
   const system = flags.system === undefined ? undefined : await systemNamed(flags.system)
+  const spread = spreadOf(settingsOf(flags, shared))
+  await checkHostsOf(spread, stop.signal)
   await using file = flags.output === undefined ? undefined : await openTableFile(flags.output, output, flags)
   const data = await showLoading(output, basename(path), (onProgress) =>
     readBaskets(path, given('basket', 'item', 'delimiter', 'sheet', 'headerRow', 'encoding'), { onProgress }),
@@ -57,7 +60,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
 
   try {
     const found = await new AssociationRules(given(...ruleOptions)).fit(data, {
-      ...spreadOf(settingsOf(flags, shared)),
+      ...spread,
       ...(system && { system }),
       ...(out !== undefined && { out, overwrite: flags.force === true, ...(flags.resume && { resume: out }) }),
       systemOptions: Object.fromEntries(flags.set ?? []),

@@ -166,17 +166,15 @@ function whatIsLeft(preflight: Preflight, stepsDone: number): Preflight {
 }
 
 /** One line with the workers, threads, needed and free memory, bytes per step and expected time. */
-export function preflightLine(
-  { ranks, threads, memoryBytes, freeBytes, limitBytes = Infinity, bytesPerStep, steps, expectedSeconds = 0 }: Preflight,
-  goesOn = false,
-): string {
+export function preflightLine(preflight: Preflight, goesOn = false): string {
+  const { ranks, memoryBytes, freeBytes, limitBytes = Infinity, host, bytesPerStep, steps, expectedSeconds = 0 } = preflight
   const parts = [
-    `${counted(ranks, 'worker')}, ${counted(threads, 'thread')}`,
+    workersText(preflight),
     // An agent has no dataset, so its memory is not estimated.
     ...(memoryBytes === 0
       ? []
       : [
-          `${formatBytes(memoryBytes)} needed of ${formatBytes(Math.min(freeBytes, limitBytes))} ${limitBytes < freeBytes ? 'allowed' : 'free'}`,
+          `${formatBytes(memoryBytes)} needed of ${formatBytes(Math.min(freeBytes, limitBytes))} ${limitBytes < freeBytes ? 'allowed' : 'free'}${host ? ` on ${host}` : ''}`,
         ]),
     // The traffic of a system with roles is not known in advance, or only that of its score, which is below 16 bytes.
     ...(bytesPerStep < 16 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per worker and step`]),
@@ -185,6 +183,12 @@ export function preflightLine(
     ...(expectedSeconds < 1 ? [] : [`about ${formatSeconds(expectedSeconds)}`]),
   ]
   return parts.join(' · ')
+}
+
+function workersText({ ranks, threads, processes, numHosts }: Preflight): string {
+  if (processes === undefined) return `${counted(ranks, 'worker')}, ${counted(threads, 'thread')}`
+  const where = numHosts === undefined ? '' : ` on ${counted(numHosts, 'host')}`
+  return `${counted(ranks, 'worker')}, ${processes} ${processes === 1 ? 'process' : 'processes'}${where}`
 }
 
 /** The warning for more workers than cores. */

@@ -39,6 +39,7 @@ import {
   runOptions,
   settingsOf,
   settingsOver,
+  spreadOf,
 } from '../../options/run-options.ts'
 import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
 import { requireNamedModule } from '../../options/named-module.ts'
@@ -52,6 +53,7 @@ import { usesMpi } from '../../../fabric/launch.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
+import { fabricOf, choosesOnHosts } from '../../../fabric/host-choice.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -120,8 +122,9 @@ interface RunFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unkn
 
 /** The host of the lost driver may have had workers, so a standby accepts fewer of them unless the user has set a minimum. */
 function takeoverFlags(dir: string, flags: RunFlags): RunFlags {
-  const { minWorkers = 1, fabric, restarts, hosts, mpirunArg = [] } = { ...recallSettings(dir), ...flags }
-  const mayShrink = usesMpi(fabric) && restarts !== 0 && namedSlots(hosts, mpirunArg, 1).length > 0
+  const settings = { ...recallSettings(dir), ...flags }
+  const { minWorkers = 1, restarts, hosts, mpirunArg = [] } = settings
+  const mayShrink = usesMpi(fabricOf(settings)) && restarts !== 0 && namedSlots(hosts, mpirunArg, 1).length > 0
   return { ...flags, ...(mayShrink && { minWorkers }), out: dir, resumeOrStart: true }
 }
 
@@ -152,7 +155,9 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   const systemId = system?.id ?? defaultSystem(defaultSystems, settings)
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
   const goesOn = claimRunFolder(dir, flags)
+  await api.checkHostsOf(spreadOf({ ...settings }), stop.signal)
   const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
+    if (choosesOnHosts(settings)) return
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
@@ -353,7 +358,18 @@ async function apiLayer() {
   const { defaultRunFolder } = await import('../../../run/launch/run-config.ts')
   const { findSystem } = await import('../../../systems/index.ts')
   const { metricOf, scoreOfStep } = await import('../../options/metric-of.ts')
-  return { ...running, defaultSystems, findWorkload, environmentWorkload, defaultRunFolder, findSystem, metricOf, scoreOfStep }
+  const { checkHostsOf } = await import('../../../run/launch/check-hosts-of.ts')
+  return {
+    ...running,
+    checkHostsOf,
+    defaultSystems,
+    findWorkload,
+    environmentWorkload,
+    defaultRunFolder,
+    findSystem,
+    metricOf,
+    scoreOfStep,
+  }
 }
 
 /** The error codes of runs that ended because a worker was lost or timed out. */

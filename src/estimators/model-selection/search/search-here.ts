@@ -8,6 +8,7 @@ import { resolveOptions } from '../../../systems/define.ts'
 import { scoreFolds } from '../score-folds.ts'
 import { sampleOf } from '../trial.ts'
 import type { Searched, SearchJob } from './search-cv.ts'
+import { fabricOf } from '../../../fabric/host-choice.ts'
 
 /**
  * Runs the strategy of a system in this thread, because the model or a scorer is the user's own code. The fits still run on workers.
@@ -24,7 +25,7 @@ export async function searchHere(job: SearchJob): Promise<Searched> {
     folds: folds.length,
     errorScore,
   })
-  const atOnce = (how.fabric ?? 'threads') === 'threads' ? workersOf(how) : 1
+  const atOnce = fabricOf(how) === 'threads' ? workersOf(how) : 1
   const failed = new AbortController()
   const signal = AbortSignal.any([failed.signal, ...(how.signal ? [how.signal] : [])])
 

@@ -18,6 +18,7 @@ import { sentBlock } from './sent-block.ts'
 import { offerModel } from './sent-model.ts'
 import type { Source } from './sources.ts'
 import type { WorkerOptions } from '../../../run/options/spec.ts'
+import { fabricOf } from '../../../fabric/host-choice.ts'
 
 export interface JobProgress {
   /** `scan` is a pass before the predictions, which finds types or targets. */
@@ -190,7 +191,7 @@ export class RowJob implements AsyncDisposable {
     if (this.#workers) return this.#workers
     const { spread } = this.#options
     const fitting = Math.floor(machineMemory().freeBytes / (workerBytes + modelCopies * modelBytes(this.opened)))
-    const isFree = (spread.fabric ?? 'threads') === 'threads' && typeof spread.workers !== 'number'
+    const isFree = fabricOf(spread) === 'threads' && typeof spread.workers !== 'number'
     const { startWorkers } = await import('../../../run/launch/start-workers.ts')
     this.#workers = startWorkers(isFree ? { ...spread, workers: Math.max(1, Math.min(availableCores(), fitting, numItems)) } : spread)
     if (this.#workers !== callingThread) this.#options.onWorkers?.()
