@@ -6,6 +6,7 @@ import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { type BenchContext, type BenchRow, cacheFolder, interleave, median, type Round, relativeSpread } from 'tutti/bench'
 import { fabricRequirements, mpirunFlags } from 'tutti/fabric'
+import { run as hostRows } from './hosts.ts'
 
 const execute = promisify(execFile)
 
@@ -41,6 +42,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     yield* firstStepRows(bench, 'lenet-5', 'LeNet-5', bench.rounds)
     if (context.quick) return
     yield* firstStepRows(bench, 'encoder', 'an encoder like MiniLM-L6', context.rounds ?? 3)
+    yield* hostRows(context)
     yield* cloneRows(bench)
   } finally {
     rmSync(bench.folder, { recursive: true, force: true })

@@ -88,6 +88,13 @@ export function start() {
   return [sourceOf(rows).caption, comparison(rows, { label: (row) => row.case.replace(', from building the model', '') })]
 }
 
+export function startOnHosts() {
+  const rows = results.start.filter(({ report }) => report.path.includes('/hosts-'))
+  if (rows.length === 0) return ['These times have not been measured yet.']
+  const problems = select(rows, /^report of/).map((row) => [row.case.replace('report of ', ''), number(row.ours, 2)])
+  return [sourceOf(rows).caption, comparison(select(rows, /^first step/)), table(['Problem', 'Reported after, s'], problems)]
+}
+
 export function step() {
   return [sourceOf(results.step).caption, `Against the first release, the ratios of a training step are ${range(results.step)}.`]
 }

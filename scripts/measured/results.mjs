@@ -57,7 +57,7 @@ export const results = {
   serve: read('serve', 'epyc-avx2'),
   size: newestOf('size', 'v0.4-epyc-avx2', 'epyc-avx2'),
   sites: newestOf('sites', 'scores-epyc-avx2', 'epyc-avx2'),
-  start: read('start', 'epyc-avx512'),
+  start: allOf('start'),
   step: read('step', 'epyc-avx2'),
   streams: read('streams', 'epyc'),
   systems: newestOf('systems', 'epyc-avx2', 'skylake'),
