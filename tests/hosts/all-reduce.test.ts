@@ -57,13 +57,6 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     for (let rank = 0; rank < 4; rank++) expect(across(rank)).toBe((4 * length) / 2)
   })
 
-  it('takes the hosts from a hostfile that only mpirun reads', { ...slow, timeout: 120_000 }, async () => {
-    const { error, results } = await launch({ job: { length: 1000, algorithm: 'ring', times: 1 } }, true)
-    expect(error).toBeUndefined()
-    expect(results.map((result) => result?.sum)).toEqual([3, 3])
-    expect(results[0]?.hostOf).toEqual([0, 1])
-  })
-
   it.each([
     ['one process per host, as many workers as slots', { workers: 4 }, [0, 0, 1, 1]],
     ['fewer workers than slots, still on both hosts', { workers: 2, threadsPerProcess: 1 }, [0, 1]],

@@ -29,19 +29,19 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     expect(rankErrors[0]).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
   })
 
-  it('a host with another version is named', { timeout: 120_000 }, async () => {
+  it('a host with another version is named, if it may not get a kit', { timeout: 120_000 }, async () => {
     using hosts = twoHosts()
     const [own, other] = [fileURLToPath(new URL('../../package.json', import.meta.url)), join(tmpdir(), `${hosts.names[1]}.json`)]
     writeFileSync(other, JSON.stringify({ ...JSON.parse(readFileSync(own, 'utf8')), version: '0.0.1' }))
     hosts.before(1, `mount --bind ${other} ${own}`)
-    const { error } = await launch(hosts, { job: { length: 1000, algorithm: 'native', times: 1 } })
+    const { error } = await launch(hosts, { job: { length: 1000, algorithm: 'native', times: 1 }, kit: false })
     rmSync(other)
-    expect(error?.code).toBe('PROTOCOL')
-    expect(error?.message).toMatch(/expected tutti \S+ everywhere, got tutti 0\.0\.1 on host tutti-\d+-2 \(/)
+    expect(error?.code).toBe('TRANSPORT')
+    expect(error?.message).toMatch(/^hosts: 10\.77\.0\.2 cannot run tutti — expected .*, got tutti 0\.0\.1 \(.*--no-kit\)$/)
   })
 
   // These tests mostly wait for timeouts, so they run at the same time.
-  it.concurrent('an address that both hosts have is named, with the network to use instead', { timeout: 120_000 }, async () => {
+  it.concurrent('an address that both hosts have is avoided, also if the user names the network', { timeout: 120_000 }, async () => {
     using hosts = twoHosts()
     for (const host of [0, 1] as const) {
       hosts.ip(host, 'link', 'add', 'twin', 'type', 'bridge')
@@ -49,11 +49,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
       hosts.ip(host, 'link', 'set', 'twin', 'up')
     }
     const job = { length: 1000, algorithm: 'native', times: 1 } as const
-    const { error } = await launch(hosts, { job }, true)
-    expect(error?.code).toBe('TRANSPORT')
-    expect(error?.message).toMatch(
-      /have the same address 192\.168\.77\.1 \(twin\) .*--mpirun-arg btl_tcp_if_include --mpirun-arg 10\.77\.0\.0\/24\)$/,
-    )
+    expect(await launch(hosts, { job }, true)).toMatchObject({ results: [{ sum: 3, hostOf: [0, 1] }, { sum: 3 }] })
     const { results } = await launch(hosts, { job, mpirunArgs: ['--map-by', 'node', '--mca', 'btl_tcp_if_include', hosts.subnet] })
     expect(results.map((result) => result?.sum)).toEqual([3, 3])
   })
