@@ -74,8 +74,8 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     await replace('b', 'df', 'exec /usr/bin/df -Pk /')
     const lines = await doctor('--hosts b,c', 'TUTTI_KITS=/mnt')
     expect(lines['b']).toMatch(/No space left.*TUTTI_KITS/)
-    expect(lines['c']).toMatch(/Permission denied.*may hold programs/)
-    for (const host of ['b', 'c']) expect(await hosts.output(host, 'ls /mnt/tutti-kits')).toBe('lock\n')
+    expect(lines['c']).toMatch(/noexec.*TUTTI_KITS/)
+    expect(await hosts.output('b', 'ls /mnt/tutti-kits')).toBe('lock\n')
   })
 
   it('trains with dots, accounts, aliases, tcsh and an odd home, and keeps the last two kits', async () => {

@@ -58,6 +58,8 @@ export class HostVisit {
     } else if (survey.missingTools.length > 0) {
       const tools = joinWords(survey.missingTools)
       this.#doWithoutKit('the programs that unpack a kit', `no ${tools}`, `install ${tools} there`)
+    } else if (!survey.allowsPrograms) {
+      this.#doWithoutKit(`that ${survey.kitsFolder} may hold programs`, 'a disk with noexec', moveKits)
     } else this.needsKit = true
   }
 

@@ -11,6 +11,8 @@ export interface Survey {
   readonly glibc: string
   readonly kitsFolder: string
   readonly freeDiskBytes: number
+  /** False if the disk of that folder is mounted with `noexec`. */
+  readonly allowsPrograms: boolean
   /** The programs that unpack a kit, if they are missing. */
   readonly missingTools: readonly string[]
   /** The versions at the paths of the driver. */
@@ -31,6 +33,7 @@ say glibc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
 above=$kits
 while [ ! -d "$above" ]; do above=$(dirname "$above"); done
 say disk "$(df -Pk "$above" 2>/dev/null | tail -n 1)"
+say mount "$(findmnt -no OPTIONS -T "$above" 2>/dev/null | tail -n 1)"
 say tools "$(for tool in tar gzip sha256sum find; do command -v $tool >/dev/null || printf '%s ' $tool; done)"
 (
   cd ${shellWord(own.root)} || exit
@@ -50,6 +53,7 @@ say tools "$(for tool in tar gzip sha256sum find; do command -v $tool >/dev/null
     glibc: glibc.replace('glibc ', ''),
     kitsFolder: kits,
     freeDiskBytes: 1024 * Number(/(\d+)\s+\d+%/.exec(disk)?.[1] ?? Infinity),
+    allowsPrograms: !said['mount']?.split(',').includes('noexec'),
     missingTools: tools.match(/\S+/g) ?? [],
     node,
     tutti: tutti.replace(/.*"/, ''),

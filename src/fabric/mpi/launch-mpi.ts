@@ -173,6 +173,7 @@ async function startWorld(
     numProcesses,
     threadsPerProcess: ranksPerProcess,
     hosts: report ? slots?.map((host) => host.replace(/^[^:]+/, plainName)) : slots,
+    cores: report && hosts?.map((host) => report.hosts.find(({ name }) => name === host.split(':')[0])?.cores),
     moduleUrl: options.module.href,
     lifeline: { ...place, ports, silentMs, watchesLinks: everywhere && options.survives === true, stays },
     onExit,
