@@ -68,7 +68,7 @@ export default { ...corridor, rescale: false, make(random: never) {
       env: { ...shortWaits, ...secrets },
     })
     expect(stderr).toMatch(/^note: sending your code to the hosts \(.*\): walk\.ts, parts\/corridor\.ts, lucky$/m)
-    expect(stderr).toMatch(/module: walk\.ts fails on host [bc] — .*\/home\/user\/map-5.* \(tutti sends no data files/)
+    expect(stderr).toMatch(/on host [bc]: module: walk\.ts cannot run — .*\/home\/user\/map-5.* \(tutti sends no data files/)
   })
 
   it('get the learner, the rows and the hub model of a script', async () => {

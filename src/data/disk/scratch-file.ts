@@ -121,7 +121,9 @@ export function scratchFolder(): string {
   const given = process.env['TUTTI_SCRATCH']
   if (given && !lacksFolder(given)) return given
   const usual = [tmpdir(), '/var/tmp'].find(isOnDisk) ?? tmpdir()
-  if (given) warnOnce(made, `TUTTI_SCRATCH: host ${hostname()} cannot write to ${given}, so it uses ${usual} (create the folder there)`)
+  // Only the first process of each host warns.
+  if (given && process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0')
+    warnOnce(made, `TUTTI_SCRATCH: host ${hostname()} cannot write to ${given}, so it uses ${usual} (create the folder there)`)
   return usual
 }
 

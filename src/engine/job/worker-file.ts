@@ -65,7 +65,7 @@ function hasImports(bundle: CodeBundle): boolean {
 
 async function importBundle({ name, code, sha256 }: CodeBundle): Promise<Exports> {
   if (sha256Of(code) !== sha256) {
-    const what = `module: ${name} has arrived damaged on ${hostname()}`
+    const what = `module: ${name} has arrived damaged`
     throw new ProtocolError(faultText(what, `SHA-256 ${sha256}`, sha256Of(code), 'start again'))
   }
   // Without a name, each line of a stack trace would contain the whole bundle.
@@ -92,7 +92,7 @@ function hostFault(name: string, error: unknown): ConfigError {
     .replaceAll(/data:text\/javascript;base64,[\w+/=]+/g, () => name)
     .split('\n')
   const fix = 'tutti sends no data files or native add-ons: import data as JSON, or copy the files to the same path on this host'
-  return new ConfigError(faultText(`module: ${name} fails on host ${hostname()}`, 'all files that it opens', got, fix))
+  return new ConfigError(faultText(`module: ${name} cannot run`, 'all files that it opens', got, fix))
 }
 
 /** The hash of a file, or undefined if it cannot be read. */

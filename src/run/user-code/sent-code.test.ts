@@ -53,8 +53,8 @@ it('uses the files of a host only if the imported ones are equal, too', async ()
 })
 
 it.each([
-  ["require('./fast.node')", /^module: main\.cjs fails on host .*fast\.node.*native add-ons.*\)$/],
-  ["require('fs').readFileSync(__dirname + '/secret.json')", /^module: main\.cjs fails on host .*ENOENT.*secret\.json.*\)$/],
+  ["require('./fast.node')", /^module: main\.cjs cannot run .*fast\.node.*native add-ons.*\)$/],
+  ["require('fs').readFileSync(__dirname + '/secret.json')", /^module: main\.cjs cannot run .*ENOENT.*secret\.json.*\)$/],
   ["require('./' + process.argv[9] + '.json')", /cannot be sent, because main\.cjs imports .* instead of fixed names/],
 ])('explains %s in one line', async (text, line) => {
   const { load, remove } = await project({ 'main.cjs': text, 'fast.node': 'hidden' })

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, ftruncateSync, openSync, unlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { hostname, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -56,9 +56,7 @@ export class PythonProcess {
     this.#exited = new Promise((resolve) => this.#child.once('exit', resolve).on('error', resolve))
     if (this.#child.pid === undefined) {
       this.#closeFiles()
-      throw new ConfigError(
-        shownText(`${id}: cannot start ${python}${onHost()} (install Python 3.10 or newer, or set TUTTI_PYTHON to its path)`),
-      )
+      throw new ConfigError(shownText(`${id}: cannot start ${python} (install Python 3.10 or newer, or set TUTTI_PYTHON to its path)`))
     }
     this.#child.unref()
     ;(this.#child.stdio.at(-1) as Socket).on('error', () => undefined).unref()
@@ -144,7 +142,7 @@ export class PythonProcess {
   }
 
   #line(text: string): string {
-    return shownText(`${this.#id}${onHost()}: ${text}`).slice(0, 600)
+    return shownText(`${this.#id}: ${text}`).slice(0, 600)
   }
 
   #kill(): void {
@@ -160,9 +158,6 @@ export class PythonProcess {
     closeSync(this.#file)
   }
 }
-
-/** A kit has no Python, so an environment that works on the driver may fail on such a host. */
-const onHost = (): string => (process.env['TUTTI_KIT'] ? ` on host ${hostname()}` : '')
 
 function timeoutSeconds(): number {
   const given = process.env['TUTTI_PYTHON_TIMEOUT']
