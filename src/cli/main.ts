@@ -1,16 +1,25 @@
 #!/usr/bin/env node
 // The entry point of the command line. It connects program.ts to this process.
 
+import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
 const terminals = [0, 1, 2].filter(isatty)
+// Node resets the SIGHUP that nohup has ignored, so only the redirected streams reveal nohup.
+const outlivesTerminal = terminals.length === 0 && (fstatSync(1).isFile() || fstatSync(1).isCharacterDevice())
+// The terminal may close while the modules load.
+if (outlivesTerminal) process.on('SIGHUP', () => {})
+const role = process.env['TUTTI_SUPERVISED'] ? 'supervised' : 'alone'
+delete process.env['TUTTI_SUPERVISED']
 
 const { guardOutput } = await import('./terminal/closed-output.ts')
 const { hasFlag, runCli } = await import('./program.ts')
 const { exitCodes } = await import('./terminal/failure.ts')
+const { ignoreHangups } = await import('./terminal/interrupts.ts')
 const { Output } = await import('./terminal/output.ts')
 const { warningLine, warningScope } = await import('../base/warn.ts')
 
+if (outlivesTerminal) ignoreHangups()
 const args = process.argv.slice(2)
 const stdout = guardOutput(args[0])
 // With --json, standard output must contain only one document. So anything that other modules print goes to standard error.
@@ -25,7 +34,7 @@ for (const print of process.listeners('warning')) {
 // A command says each warning once. The script of tutti exec makes its own calls.
 if (args[0] !== 'exec') warningScope()
 
-const exitCode = await runCli(args, { stdout, stderr: process.stderr, startedMs: 0, endNow })
+const exitCode = await runCli(args, { stdout, stderr: process.stderr, startedMs: 0, role, endNow })
 // An error of the last write arrives one turn of the event loop later.
 await new Promise((resolve) => setImmediate(resolve))
 process.exitCode = stdout.exitCodeAfter(exitCode)

@@ -3,6 +3,9 @@
  * and `--version` load nothing native.
  */
 import { Command, Option } from 'commander'
+import { CheckedCommand, endAfterChecks } from './background/checked-command.ts'
+import { DriverReports } from './background/driver-reports.ts'
+import { requireOneDriver } from './options/one-driver.ts'
 import { guardPaths } from './files/command-paths.ts'
 import { removeCopies } from './files/local-copies.ts'
 import { openRemoteFolder } from './files/remote-paths.ts'
@@ -30,6 +33,7 @@ import { addRuns } from './commands/runs.ts'
 import { addServe } from './commands/serve/serve.ts'
 import { addSite } from './commands/site/site.ts'
 import { addStream } from './commands/stream/stream.ts'
+import { addSubmit } from './commands/submit/submit.ts'
 import { addSuite } from './commands/suite/suite.ts'
 import { addSystems } from './commands/systems.ts'
 import { addWorkloads } from './commands/workloads.ts'
@@ -46,7 +50,7 @@ const commands: Readonly<Record<string, readonly AddCommand[]>> = {
   'Train and use a model:': [addFit, addRun, addPredict, addEvaluate, addExplain, addServe, addRuns, addExport, addData],
   'Compare and choose systems:': [addCompare, addPlan, addSystems, addWorkloads, addSuite, addClaims, addBench],
   'Other kinds of learning:': [addStream, addGroup, addSite, addLabel, addRules, addEnvironment, addPlay],
-  'Tools:': [addDoctor, addExec, addImport],
+  'Tools:': [addDoctor, addSubmit, addExec, addImport],
 }
 
 const examples = `
@@ -66,6 +70,8 @@ export interface CliEnvironment {
   readonly stderr: TextSink
   /** When the command started, by `performance.now()` (default: now). */
   readonly startedMs?: number
+  /** Present if the command has its own process, which `tutti runs --stop` may end. A detached or submitted one is `supervised`. */
+  readonly role?: 'alone' | 'supervised'
   /** Ends the process without waiting for native calls (a second Ctrl-C). */
   endNow(exitCode: number): void
 }
@@ -89,16 +95,36 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
     endWith: (code) => {
       exitCode = code
     },
+    check: (submitted) => execute(submitted, 'submit'),
   }
   let guard: Disposable | undefined
   let remote: Awaited<ReturnType<typeof openRemoteFolder>>
   let isStuck = false
-  try {
+  const isSupervised = environment.role === 'supervised'
+  using reports = environment.role && new DriverReports(isSupervised)
+  /** Runs a command. One that will run elsewhere ends after its checks, and is returned. */
+  async function execute(words: readonly string[], caller?: 'submit'): Promise<CheckedCommand | undefined> {
     const program = createProgram(context).hook('preAction', async (_, command) => {
+      const isDetached = command.opts()['detach'] === true && !isSupervised
+      // The flag must not be saved with the others.
+      if (!caller) delete command.opts()['detach']
+      if (!caller && !isSupervised) requireOneDriver(command)
+      if (caller || isDetached) output.watcher = endAfterChecks(command, caller ?? '--detach')
       remote = await openRemoteFolder(command, output)
+      if (!remote) output.watcher ??= reports
       guard = await guardPaths(command, output)
     })
-    await program.parseAsync(args.length === 0 ? ['--help'] : [...joinParts(args)], { from: 'user' })
+    try {
+      await program.parseAsync([...joinParts(words)], { from: 'user' })
+      return undefined
+    } catch (thrown) {
+      if (thrown instanceof CheckedCommand) return thrown
+      throw thrown
+    }
+  }
+  try {
+    const checked = await execute(args.length === 0 ? ['--help'] : args)
+    if (checked) await (await import('./background/detach.ts')).detach(checked, args, context)
   } catch (thrown) {
     exitCode = reportFailure(thrown, output)
     isStuck = thrown instanceof TuttiError && thrown.details['abandoned'] !== undefined

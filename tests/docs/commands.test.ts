@@ -18,6 +18,8 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^npx tsx /, 'tests/examples runs them'],
   [/^(mpirun|srun) /, 'tests/contracts/resident.test.ts runs scripts under mpirun'],
   [/^tutti exec /, 'the same'],
+  [/^tutti submit (?!--print )/, 'needs Slurm; tests/ssh/slurm.test.ts runs such commands'],
+  [/ --detach$|^tutti runs --(follow|stop) /, 'leaves a process behind; tests/cli/background.test.ts runs such commands'],
   [/^tutti (bench|claims) /, 'takes from minutes to hours'],
   [/^tutti compare$/, 'the preset takes minutes'],
   [/^tutti suite /, 'tests/suite runs the preset smoke'],

@@ -59,6 +59,8 @@ function commandFaults(text: string, line: string): string[] {
   const command = program.commands.find((each) => each.name() === name)
   if (command === undefined) return [`${line}: no such command`]
   if (name === 'exec') return []
+  // Unknown options before the command belong to sbatch.
+  if (name === 'submit') return commandFaults(rest.slice(rest.indexOf('--') + 1).join(' '), line)
   const known = new Set([
     '--help',
     ...[command, ...command.commands].flatMap((each) => each.options.flatMap(({ long, short }) => [long, short])),

@@ -21,7 +21,7 @@ export const addExec: AddCommand = (program) => {
     .allowUnknownOption()
     .addHelpText(
       'after',
-      '\nExamples:\n  tutti exec train.ts\n  mpirun -n 8 tutti exec train.ts --epochs 3\n  srun --mpi=pmix -n 64 tutti exec train.ts',
+      '\nExamples:\n  tutti exec train.ts\n  mpirun -n 8 -x PATH tutti exec train.ts --epochs 3\n  srun --mpi=pmix -n 64 tutti exec train.ts',
     )
     .action(async (script: string, args: string[]) => {
       process.argv = [process.argv[0]!, script, ...args]

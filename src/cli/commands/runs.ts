@@ -1,30 +1,40 @@
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { ConfigError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
 import { textWidth } from '../../base/text/text-width.ts'
-import { pathArgument } from '../files/declared-paths.ts'
+import { pathArgument, pathOption } from '../files/declared-paths.ts'
 import type { Difference, ListedRun } from '../../engine/records/list-runs.ts'
 import { scoreText } from '../../engine/records/run-score.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatTable, terminalWidth } from '../terminal/table.ts'
 
-/** `tutti runs` lists past runs, and shows how they differ. */
-export const addRuns: AddCommand = (program, { output }) => {
+/** `tutti runs` lists past runs, and shows how they differ. It also follows or stops one run. */
+export const addRuns: AddCommand = (program, context) => {
+  const { output } = context
   program
     .command('runs')
-    .summary('list past runs, or show how they differ')
+    .summary('list, compare, follow or stop runs')
     .description('Lists runs with their status and score, oldest first. For several run folders, it also shows the options that differ.')
     .addArgument(pathArgument('records', '[runs...]', 'run folders, or folders with runs (default: runs)'))
+    .addOption(pathOption('input', '--follow <dir>', 'show the progress of a run until it ends; Ctrl-C leaves it running'))
+    .addOption(pathOption('input', '--stop <dir>', 'let a run save and end, and wait for that').conflicts('follow'))
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
       '\nExamples:\n  tutti runs\n  tutti runs runs/first runs/second\n\nTo see their curves: tensorboard --logdir runs',
     )
-    .action(async (given: string[]) => {
+    .action(async (given: string[], { follow, stop }: { follow?: string; stop?: string }) => {
       const { differences, isRunFolder, listRuns } = await import('../../engine/records/list-runs.ts')
       // The list shows the names of runs without `runs/`.
       const asListed = (dir: string): string => [dir, join('runs', dir)].find((each) => existsSync(each)) ?? dir
+      const one = follow ?? stop
+      if (one !== undefined) {
+        if (given.length > 0) throw new ConfigError(`runs: --follow and --stop take one run — expected only ${one}, got ${given[0]} too`)
+        const { followRun, stopRun } = await import('../background/follow-run.ts')
+        return await (stop === undefined ? followRun : stopRun)(asListed(one), context)
+      }
       const folders = given.length > 0 ? given.map(asListed) : ['runs'].filter((dir) => existsSync(dir))
       // S3 has no lock that shows whether a driver is alive.
       const isUnknown = ({ dir, status }: ListedRun): boolean => status === 'killed' && output.aliased(dir) !== dir

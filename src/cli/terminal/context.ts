@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import type { CheckedCommand } from '../background/checked-command.ts'
 import type { Interrupts } from './interrupts.ts'
 import type { Output } from './output.ts'
 
@@ -11,6 +12,8 @@ export interface CommandContext {
   interrupts(): Interrupts
   /** Sets the exit code of a command that does not throw (default: 0). */
   endWith(exitCode: number): void
+  /** Runs another command only until it has chosen its run folder. Undefined if it has ended before that. */
+  check?(args: readonly string[]): Promise<CheckedCommand | undefined>
 }
 
 /** Adds one command to the program; the file of a command exports one of these. */

@@ -10,7 +10,7 @@ function outputTo(lines: string[]): Output {
 }
 
 describe('watchInterrupts', () => {
-  it('aborts on the first signal, and exits on the second', () => {
+  it('aborts on the first signal, and exits only on a further Ctrl-C', () => {
     const lines: string[] = []
     const codes: number[] = []
     const emitter = new EventEmitter()
@@ -21,8 +21,9 @@ describe('watchInterrupts', () => {
     expect(lines).toEqual([expect.stringMatching(/^stopping, and saving a checkpoint [^\n]*\n$/)])
     expect(codes).toEqual([])
     emitter.emit('SIGHUP', 'SIGHUP')
-    expect(codes).toEqual([])
     emitter.emit('SIGTERM', 'SIGTERM')
+    expect(codes).toEqual([])
+    emitter.emit('SIGINT', 'SIGINT')
     expect(codes).toEqual([130])
   })
 
@@ -56,6 +57,17 @@ describe('watchInterrupts', () => {
     expect(afterSplit).toThrow('interrupted')
     await interrupts.close()
     expect(interrupts.signal.aborted).toBe(true)
+  })
+
+  it('lets a pass continue after a second SIGTERM if there is something to save', async () => {
+    using interrupts = watchInterrupts(outputTo([]), () => {}).listen('a checkpoint')
+    const afterSplit = splitCounter('sums', 4)
+    afterSplit()
+    for (const signal of ['SIGTERM', 'SIGTERM']) process.kill(process.pid, signal)
+    expect(afterSplit).not.toThrow()
+    process.kill(process.pid, 'SIGINT')
+    expect(afterSplit).toThrow('interrupted')
+    await interrupts.close()
   })
 
   it('handles a signal that arrived while the thread was busy', async () => {

@@ -27,11 +27,16 @@ const endingMs = { first: 700, again: 200 } as const
 /** If a timer is late by more than this, in ms, the thread was busy. */
 const busyMs = 50
 
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const signals = new Set<NodeJS.Signals>(['SIGINT', 'SIGTERM', 'SIGHUP'])
+
+/** After this call, a closed terminal is no interrupt. */
+export function ignoreHangups(): void {
+  signals.delete('SIGHUP')
+}
 
 /**
- * A second Ctrl-C or SIGTERM ends the process at once, with exit code 130. A second SIGHUP does not, because the system may send it more than once when a terminal is
- * closed.
+ * A second Ctrl-C ends the process at once, with exit code 130. SIGTERM and SIGHUP do not, because Slurm, scripts and closed terminals may
+ * send them more than once.
  * @param endNow - ends this process without waiting for native calls
  */
 export function watchInterrupts(output: Output, endNow: (exitCode: number) => void, emitter: NodeJS.EventEmitter = process): Interrupts {
@@ -48,18 +53,19 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
   }
   let passes: Disposable | undefined
   let pending: PendingSignals | undefined
-  let numPending = 0
+  let waiting: NodeJS.Signals[] = []
   // A pass over a large table may block the event loop for minutes.
   const stopPass = (): void => {
     pending ??= watchPendingSignals()
-    numPending += pending?.take() ?? 0
-    if (numPending > (work === undefined || controller.signal.aborted ? 0 : 1)) throw new AbortError('interrupted')
+    waiting.push(...(pending?.take() ?? []))
+    const isUrgent = work === undefined ? waiting.length > 0 : waiting.includes('SIGINT', controller.signal.aborted ? 0 : 1)
+    if (isUrgent) throw new AbortError('interrupted')
   }
   const onSignal = (signal: NodeJS.Signals): void => {
     pending?.take()
-    numPending = 0
+    waiting = []
     if (controller.signal.aborted) {
-      if (signal !== 'SIGHUP') endNow(exitCodes.interrupted)
+      if (signal === 'SIGINT') endNow(exitCodes.interrupted)
       return
     }
     if (work === undefined) {

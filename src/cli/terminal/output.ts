@@ -2,6 +2,7 @@ import { withoutSecrets } from '../../base/text/address.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { kebabCase } from './parse.ts'
 import { fitLine } from './fit-lines.ts'
+import type { RunWatcher } from './run-watcher.ts'
 
 /** Where text goes: `process.stdout` and `process.stderr`, or collectors in tests. */
 export interface TextSink {
@@ -28,6 +29,7 @@ export class Output {
   /** The addresses that are printed instead of the paths of their local copies. */
   readonly aliases = new Map<string, string>()
   hasResult = false
+  watcher: RunWatcher | undefined
   /** When the last note was printed, by `performance.now()`. */
   notedMs = performance.now()
   #held: string[] | undefined

@@ -6,13 +6,13 @@ import type Koffi from 'koffi'
 const [signalHandle, withoutWaiting] = [16, 2]
 
 export interface PendingSignals {
-  /** The number of signals since the last call. */
-  take(): number
+  /** The signals since the last call. */
+  take(): NodeJS.Signals[]
   close(): void
 }
 
 /**
- * Counts Ctrl-C and SIGTERM while the event loop is blocked. libuv reports a signal to all its loops, so a second loop sees it, and Node's
+ * Collects Ctrl-C and SIGTERM while the event loop is blocked. libuv reports a signal to all its loops, so a second loop sees it, and Node's
  * listeners still get it later. Undefined if this build of Node does not export libuv.
  */
 export function watchPendingSignals(): PendingSignals | undefined {
@@ -28,8 +28,9 @@ function onSecondLoop(koffi: typeof Koffi): PendingSignals {
   const node = koffi.load(null)
   const run = node.func('int uv_run(void *loop, int mode)')
   const loop: unknown = node.func('void *uv_loop_new()')()
-  let count = 0
-  const onSignal = koffi.register(() => void count++, koffi.pointer(koffi.proto('void', ['void *', 'int'])))
+  const seen: NodeJS.Signals[] = []
+  const note = (_: unknown, signal: number): void => void seen.push(signal === constants.signals.SIGINT ? 'SIGINT' : 'SIGTERM')
+  const onSignal = koffi.register(note, koffi.pointer(koffi.proto('void', ['void *', 'int'])))
   const handles = [constants.signals.SIGINT, constants.signals.SIGTERM].map((signal) => {
     const handle: unknown = koffi.alloc('uint8', Number(node.func('size_t uv_handle_size(int type)')(signalHandle)))
     node.func('int uv_signal_init(void *loop, void *handle)')(loop, handle)
@@ -38,9 +39,8 @@ function onSecondLoop(koffi: typeof Koffi): PendingSignals {
   })
   return {
     take() {
-      count = 0
       run(loop, withoutWaiting)
-      return count
+      return seen.splice(0)
     },
     close() {
       for (const handle of handles) node.func('void uv_close(void *handle, void *callback)')(handle, null)

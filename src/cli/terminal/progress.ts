@@ -31,6 +31,26 @@ export interface ProgressOptions {
 /** On a terminal, shows a bar. Otherwise prints a line after every tenth, at most one per {@link linePauseMs}, or nothing with `--json`.
  * With `--quiet`, it shows nothing. */
 export function createProgress(output: Output, options: ProgressOptions): Progress {
+  const shown = shownProgress(output, options)
+  const { title, unit } = options
+  let { total } = options
+  const close = (): void => {
+    shown.close()
+    output.watcher?.onWork?.(undefined)
+  }
+  return {
+    update(done, text, newTotal) {
+      shown.update(done, text, newTotal)
+      total = newTotal ?? total
+      output.watcher?.onWork?.({ title, unit, done, total: Number.isFinite(total) ? total : 0, text })
+    },
+    note: (line) => shown.note(line),
+    close,
+    [Symbol.dispose]: close,
+  }
+}
+
+function shownProgress(output: Output, options: ProgressOptions): Progress {
   if (output.isQuiet) return silent
   if (output.stderr.isTTY === true) return new BarProgress(output, options)
   return output.json ? silent : lineProgress(output, options)

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { readText } from '../../base/memory/machine.ts'
+import { DriverFolder } from './driver-folder.ts'
 import { readLock } from './folder-lock.ts'
 import { anySteps, type MetricRow, type RunConfig, type RunSummary, recordVersion, type Score } from './record.ts'
 import { readConfig, readMetrics, readSummary } from './run-folder.ts'
@@ -85,7 +86,8 @@ function describeRun(dir: string): ListedRun {
     const metrics: readonly MetricRow[] = summary?.score ? [] : readMetrics(dir)
     // A fit has more to do after its record has ended.
     const hasEnded = summary !== undefined && (summary.status !== 'done' || !existsSync(join(dir, 'fit.json')))
-    const status = readLock(dir)?.isHeld ? 'running' : hasEnded ? summary.status : summary ? 'interrupted' : 'killed'
+    const isRunning = readLock(dir)?.isHeld || new DriverFolder(dir).holder?.isHeld
+    const status = isRunning ? 'running' : hasEnded ? summary.status : summary ? 'interrupted' : 'killed'
     const value = config.options['source'] === undefined ? undefined : summary?.finalMetric
     const ofStream = typeof value === 'number' ? ({ ...config.metric, on: 'prequential', value } as const) : undefined
     const { score = ofStream } = scoreOfRun({ config, metrics, summary: summary ?? {} })

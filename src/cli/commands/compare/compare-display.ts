@@ -22,6 +22,7 @@ export class CompareDisplay implements Disposable {
 
   readonly onProgress = ({ run, runs, case: one, event }: CompareProgress): void => {
     const title = `[${run}/${runs}] ${caseTitle(one)}`
+    this.#output.watcher?.onEvent?.(event)
     switch (event.type) {
       case 'begin':
         return

@@ -6,6 +6,7 @@ import { pathOption } from '../../files/declared-paths.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { readSettings } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
+import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes, reworded } from '../../terminal/failure.ts'
 import { type FolderFlags, requireFreeComparisonFolder } from '../../files/record-folder.ts'
@@ -46,6 +47,7 @@ export const addCompare: AddCommand = (program, context) => {
     )
     .addOption(formatFlag('none'))
     .addOption(pathOption('run', '--out <dir>', 'folder for the records and the report (default: runs/TIME-compare)'))
+    .addOption(detachFlag())
     .option('--force', 'overwrite the report in --out')
     .option('--json', 'print one JSON document: results.json')
     .addHelpText('after', examples)
@@ -64,6 +66,7 @@ async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: 
   const settings = flags.resume === undefined ? given : extendedComparison(flags.resume, given)
   for (const option of ['environment', 'workloads']) requireNamedModule(option, settings, [given])
   const out = flags.resume ?? flags.out ?? api.defaultRunFolder('compare', new Date())
+  output.watcher?.onFolder(out, settings)
   using stop = interrupts()
   const spec = { ...(await api.planComparison(settings, output)), out, resume: flags.resume !== undefined }
   // The folder is checked only now, because another comparison may have finished there in the meantime.

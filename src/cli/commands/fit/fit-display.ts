@@ -121,6 +121,7 @@ export class FitDisplay implements WorkflowListener, Disposable {
       // The next bar of a search has the new title.
       if (this.stage === 'search') this.close()
     }
+    if (!this.#run) output.watcher?.onEvent?.(event)
     if (this.#run) this.#run.onEvent(event)
     else if (event.type === 'unsaved') (this.#progress ?? output).note(unsavedText(event))
     else noteChange(event, output.json ? output : (this.#progress ?? output))

@@ -8,6 +8,7 @@ import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
 import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
 import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group-flags.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
+import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { argument, camelCase, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
@@ -104,6 +105,7 @@ export const addFit: AddCommand = (program, context) => {
         'also save the model to this file: .onnx for other programs, or .safetensors',
       ),
     )
+    .addOption(detachFlag())
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

@@ -129,6 +129,7 @@ export function chooseFolder(flags: FitFlags, id: string, output: Output): strin
   if (flags.save !== undefined) requireWritable(flags.save)
   const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${nameOfData(flags.data)}`, new Date())
   claimRunFolder(dir, flags)
+  output.watcher?.onFolder(dir, flags)
   if (flags.resume !== undefined && !output.json) output.note(`resuming ${dir}: reading the data again`)
   return dir
 }

@@ -59,7 +59,10 @@ export async function fitSeries(flags: FitFlags, command: Command, context: Comm
   const how = {
     ...(resume === undefined ? { out: dir, overwrite } : { resume }),
     flags: portable(flags),
-    onEvent: (event: RunEvent) => noteChange(event, screen),
+    onEvent: (event: RunEvent) => {
+      output.watcher?.onEvent?.(event)
+      noteChange(event, screen)
+    },
     signal: stop.signal,
   }
   const listener = { clock, onFit: (name: string) => progress.update(++fits, name, Infinity), onNote: (text: string) => screen.note(text) }

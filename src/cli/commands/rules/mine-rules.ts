@@ -45,6 +45,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
   if (flags.resume && out === undefined)
     throw new ConfigError('--resume: there is no folder to resume — expected --out, as in the first run')
   if (out !== undefined && !flags.resume && !flags.force) requireFreeRunFolder(out)
+  if (out !== undefined) output.watcher?.onFolder(out)
   const given = (...names: string[]) => Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name)))
   const system = flags.system === undefined ? undefined : await systemNamed(flags.system)
   const spread = spreadOf(settingsOf(flags, shared))
@@ -67,6 +68,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
       signal: stop.signal,
       onEvent: (event) => {
         stop.listen(out === undefined || event.type === 'preflight' ? undefined : 'a checkpoint after this step')
+        output.watcher?.onEvent?.(event)
         noteChange(event, output)
       },
     })

@@ -2,6 +2,7 @@ import { pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { tableEndings } from '../../../data/tables/table-format.ts'
+import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { ofRun } from '../fit/fit-flags.ts'
@@ -46,6 +47,7 @@ export const addRules: AddCommand = (program, context) => {
     .option(...exactFlag)
     .addOption(pathOption('run', '--out <dir>', 'write the record and checkpoints to this folder'))
     .addOption(pathOption('resumed', '--resume', 'continue from the checkpoint in --out'))
+    .addOption(detachFlag())
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document with all rules')
     .addHelpText('after', examples)

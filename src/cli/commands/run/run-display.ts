@@ -50,6 +50,7 @@ export class RunDisplay implements Disposable {
   }
 
   readonly onEvent = (event: RunEvent): void => {
+    this.#output.watcher?.onEvent?.(event)
     const note = event.type === 'replaced' ? replacementText(event) : noteOf(event)
     if (note !== undefined) this.#note(note)
     switch (event.type) {

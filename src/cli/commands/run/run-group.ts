@@ -65,6 +65,7 @@ export async function runAtSites(
   const workload = workloadAtSites(table, pooled, system, isLegacyRun(flags.resume))
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
   claimRunFolder(dir, flags)
+  output.watcher?.onFolder(dir, { ...settings })
   group.hub.runName = runNameOf(dir)
   using display = new RunDisplay(output, { title: (sites) => `${system.id} ×${sites}`, metricName: 'loss' })
   function onEvent(event: RunEvent): void {

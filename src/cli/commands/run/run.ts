@@ -20,6 +20,7 @@ import { addGroupFlags, type GroupFlags, refuseEpsilon } from '../../options/gro
 import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { readSettings } from '../../options/config-file.ts'
+import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { checkEarly, noteAssumptions, readFeatures, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
@@ -105,6 +106,7 @@ export const addRun: AddCommand = (program, context) => {
       ),
     )
     .addOption(pathOption('run', '--out <dir>', 'the run folder, which may be s3://BUCKET/NAME (default: runs/TIME-SYSTEM-WORKLOAD)'))
+    .addOption(detachFlag())
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
@@ -155,6 +157,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   const systemId = system?.id ?? defaultSystem(defaultSystems, settings)
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
   const goesOn = claimRunFolder(dir, flags)
+  output.watcher?.onFolder(dir, { ...settings })
   await api.checkHostsOf(spreadOf({ ...settings }), stop.signal)
   const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
     if (choosesOnHosts(settings)) return

@@ -60,6 +60,7 @@ export async function runStream(named: string | undefined, flags: StreamFlags, c
   const name = isBrokerUrl(source) ? 'queue' : source === '-' ? 'stdin' : nameOfData(source)
   const out = flags.out ?? flags.resume ?? defaultRunFolder(`stream-${name}`, new Date())
   if (flags.force !== true && out !== flags.resume) requireFreeRunFolder(out, flags.resumeOrStart)
+  output.watcher?.onFolder(out, { ...saved, ...flags, source })
   const file = flags.output ?? (saved?.output as string | undefined)
   if (file && /\.(json|tsv|tab|pq|xls)$/i.test(file))
     output.note(`${file} will be a plain CSV file, because a stream appends its rows (end the name with .csv or .jsonl)`)

@@ -36,6 +36,8 @@ export class StreamDisplay {
   }
 
   show(event: StreamEvent): void {
+    // A stream takes no step while its source is silent, so its start counts as one.
+    this.#output.watcher?.onEvent?.(event.type === 'start' ? { type: 'step' } : event)
     if (event.type === 'start') {
       this.hasStarted = true
       this.#metric = event.metric

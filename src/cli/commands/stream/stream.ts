@@ -1,6 +1,7 @@
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
+import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import {
   argument,
@@ -88,6 +89,7 @@ export const addStream: AddCommand = (program, context) => {
     .addOption(resumeOrStartFlag())
     .addOption(pathOption('run', '--out <dir>', 'folder for the record and the model (default: runs/TIME-stream-SOURCE)'))
     .option('--checkpoint-every-seconds <x>', 'time between checkpoints (default: 10)', argument(parseNotNegative))
+    .addOption(detachFlag())
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print the predictions and the events as JSON, one per line')
     .addHelpText('after', examples)

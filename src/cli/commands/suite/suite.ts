@@ -7,6 +7,7 @@ import { type Format, formats } from '../../../experiments/publish/formats.ts'
 import { presets } from '../../../experiments/suite/presets.ts'
 import type { SuiteSpec } from '../../../experiments/suite/run-suite.ts'
 import { parseHosts } from '../../options/parse-experiment.ts'
+import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { argument, numberIn, parseList, parseOneOf } from '../../terminal/parse.ts'
 import { CompareDisplay } from '../compare/compare-display.ts'
@@ -69,6 +70,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .option('--minutes <n>', 'start no further run after this time', numberIn({ above: 0 }))
     .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
   addOptions(running, tableOf('Options:', { ports, kit }))
+    .addOption(detachFlag())
     .option('--dry-run', 'list the runs that are missing, with their estimated time')
     .option('--json', 'print one JSON document: results.json, or the missing runs of --dry-run')
     .action((flags: RunFlags) => run(flags, context))
@@ -78,6 +80,7 @@ async function run({ part: parts, dryRun, ...flags }: RunFlags, context: Command
   const { output, interrupts } = context
   const { runSuite } = await import('../../../experiments/suite/run-suite.ts')
   const { formatWaiting } = await import('./suite-display.ts')
+  if (!dryRun) output.watcher?.onFolder(flags.out)
   using stop = interrupts()
   using display = new CompareDisplay(output)
   const spec = { ...flags, ...present({ parts, isDryRun: dryRun }) }
