@@ -9,9 +9,12 @@ import { build, type BuildOptions } from 'esbuild'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { readRun } from '../../dist/index.js'
 import { type Ended, run } from './run.ts'
 import { columns, patients, writeTable } from '../sites/patients.ts'
+import { skipsWithout } from '../skips-without.ts'
 import { slow } from '../slow.ts'
+import { bare, hasSshHosts, SshHosts } from '../ssh/ssh-hosts.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -203,6 +206,18 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(existsSync(join(project, 'runs', 'own-table', 'model.onnx'))).toBe(true)
   })
 }, 300_000)
+
+it.skipIf(skipsWithout('test hosts', hasSshHosts))('the installed package fits a table on a host that has only sshd', async () => {
+  const mounts = { '/srv/my project': project, '/usr/local/bin/node': process.execPath, '/srv/examples': join(root, 'examples') }
+  await using hosts = await SshHosts.start({ a: { kind: 'mpi', mounts }, b: bare }, { freshKit: true })
+  const fit = 'fit /srv/examples/customers.csv --target stays --estimator logistic-regression --no-refit --out /shared/run'
+  const { code, stderr } = await hosts.run(
+    'a',
+    `'/srv/my project/node_modules/.bin/tutti' ${fit} --fabric mpi --workers 2 --hosts a,other@b`,
+  )
+  expect([code, stderr]).toEqual([0, expect.stringMatching(/sending Node, tutti, .* to other@b:/)])
+  expect(readRun(join(hosts.shared, 'run')).ranks.map(({ host }) => host)).toEqual(['a', 'b'])
+})
 
 it('Jest loads the package with require, and it computes there', { ...slow, timeout: 300_000 }, async () => {
   // Jest 29 gives tests less of Node than later versions, and many projects use it.
