@@ -6,7 +6,7 @@ import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../exp
 import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { ConfigError, TuttiError } from '../../../base/errors.ts'
+import { ConfigError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile, readRun, readSummary, RunFolder } from '../../../engine/records/run-folder.ts'
 import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
@@ -24,7 +24,7 @@ import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { checkEarly, noteAssumptions, readFeatures, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
-import { exitCodes, reworded } from '../../terminal/failure.ts'
+import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
@@ -49,6 +49,7 @@ import { systemNamed } from '../../options/user-system.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 import { hasSettings, recallSettings, rememberSettings } from './saved-settings.ts'
+import { withWhatIsSaved } from './what-is-saved.ts'
 import { runStandby } from './standby.ts'
 import { usesMpi } from '../../../fabric/launch.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
@@ -373,30 +374,4 @@ async function apiLayer() {
     metricOf,
     scoreOfStep,
   }
-}
-
-/** The error codes of runs that ended because a worker was lost or timed out. */
-const ofLostWorkers: ReadonlySet<string> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT'])
-
-/** The facts about a failed run that its error lacks. */
-interface FailedRun {
-  readonly dir: string
-  /** Whether the run was resumed, so that an earlier checkpoint exists. */
-  readonly isResumed: boolean
-  readonly keepBest: boolean
-}
-
-/** Adds to the error of a run how to resume it, or why nothing was saved. */
-function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: FailedRun): unknown {
-  const record = (error as { record?: RunRecord }).record
-  if (!(error instanceof TuttiError) || record === undefined) return error
-  const { code, message, details } = error
-  const isLost = ofLostWorkers.has(code)
-  // The command below replaces the library's advice.
-  const notes = [message.replace(' (resume from the last checkpoint)', '')]
-  if (keepBest && isLost && details['best.onnx'] === undefined) notes.push('no model had been scored yet, so there is no best one')
-  if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
-    notes.push(`resume with: tutti run --resume ${dir}`)
-  else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
-  return reworded(error, notes.join('; '))
 }
