@@ -12,6 +12,7 @@ import { shellWord } from '../../base/text/shell-word.ts'
 import { note } from '../../base/warn.ts'
 import { type Installation, ownInstallation } from '../kit/installation.ts'
 import { type Network, networkOf } from '../mpi/interfaces.ts'
+import { mpirunVersion } from '../requirements.ts'
 import { type ChosenNetwork, chooseNetwork } from './choose-network.ts'
 import { type HostAccess, isThisHost, mpiParameter } from './host-access.ts'
 import { HostProblem } from './host-problem.ts'
@@ -92,7 +93,7 @@ export class HostCheck {
     const areLocal = await Promise.all(this.#names.map(isThisHost))
     const remote = this.#names.filter((_, at) => !areLocal[at])
     if (remote.length > 0) {
-      const own = await ownInstallation()
+      const own = await ownInstallation(await mpirunVersion())
       for (const name of remote) this.#visits.push(new HostVisit(name, own, options, this.#signal))
       await this.#onEach(this.#active, (visit) => visit.logIn())
       await this.#sendKits(own)

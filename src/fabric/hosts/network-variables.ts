@@ -1,4 +1,4 @@
-import { deadEnds, ownNetworks } from '../mpi/interfaces.ts'
+import { deadEnds, networkOf, ownNetworks } from '../mpi/interfaces.ts'
 import type { ChosenNetwork } from './choose-network.ts'
 import { type HostAccess, mpiParameter } from './host-access.ts'
 import { portVariables } from './ports.ts'
@@ -11,13 +11,14 @@ export async function networkVariables(access: HostAccess, chosen: ChosenNetwork
   const { networks = [], omitsSome, driverNetworks } = chosen ?? {}
   const isOpen = (layer: string): boolean => mpiParameter(access, `${layer}_if_include`, `${layer}_if_exclude`) === undefined
   const variables = await portVariables(access.ports)
-  function setForDaemons(list: 'include' | 'exclude', entries: readonly string[]): void {
-    if (!isOpen('oob_tcp') || !isOpen('prte')) return
-    for (const layer of ['OMPI_MCA_oob_tcp', 'PRTE_MCA_prte']) variables[`${layer}_if_${list}`] = [...new Set(entries)].join()
-  }
   if (omitsSome && isOpen('btl_tcp')) variables['OMPI_MCA_btl_tcp_if_include'] = networks.join()
-  if (driverNetworks && networks.length > 0) setForDaemons('include', [...driverNetworks, ...networks])
-  // A daemon has the same port as mpirun, so it would reach itself at the loopback or at the address of a container bridge.
-  else if (access.ports !== undefined && ownNetworks().outside.length > 0) setForDaemons('exclude', ['127.0.0.0/8', ...deadEnds()])
+  // With a range, a daemon has the same port as mpirun, so it would reach itself at the address of a container bridge.
+  const avoidsBridges = access.ports !== undefined && deadEnds().length > 0
+  const ofDriver = driverNetworks ?? (avoidsBridges ? ownNetworks().outside.map(({ cidr }) => networkOf(cidr)) : [])
+  if (ofDriver.length > 0 && isOpen('oob_tcp') && isOpen('prte')) {
+    // Open MPI 5 crashes on names of interfaces here, and in Open MPI 4, the prefix 32 matches every address.
+    const included = new Set([...ofDriver, ...networks].map((cidr) => networkOf(cidr.replace('/32', '/31'))))
+    for (const layer of ['OMPI_MCA_oob_tcp', 'PRTE_MCA_prte']) variables[`${layer}_if_include`] = [...included].join()
+  }
   return variables
 }

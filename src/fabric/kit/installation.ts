@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { findProgram } from '../../base/files/find-program.ts'
 import { libraryNames } from '../../base/memory/onednn-names.ts'
-import { mpirunVersion } from '../requirements.ts'
 
 export interface Installation {
   /** The folder of this package. */
@@ -24,13 +23,12 @@ export interface Installation {
 /** These files tell two builds of one version apart, because they import most other code by its hash. */
 export const buildFiles = ['package.json', 'dist/index.js', 'dist/run/launch/rank-module.js', 'dist/base/kernels/kernels.wasm']
 
-/** @throws {TransportError} if Open MPI is missing */
-export async function ownInstallation(): Promise<Installation> {
+/** @param mpi - The result of `mpirunVersion`, which also checks that Open MPI is installed */
+export async function ownInstallation(mpi: string): Promise<Installation> {
   const root = resolve(fileURLToPath(new URL('../../../', import.meta.url)))
   const hash = createHash('sha256')
   for (const file of buildFiles) hash.update(readFileSync(join(root, file)))
-  const [mpi, oneDnn] = await Promise.all([mpirunVersion(), findOneDnn()])
-  return { root, build: hash.digest('hex'), mpirun: resolve(findProgram('mpirun')!), mpi, oneDnn }
+  return { root, build: hash.digest('hex'), mpirun: resolve(findProgram('mpirun')!), mpi, oneDnn: await findOneDnn() }
 }
 
 /** The folder above the `bin` of a program, or above the `lib` of a library. */
