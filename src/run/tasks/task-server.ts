@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
-import { tuneForPass } from '../../base/v8-flags.ts'
+import { heapBallast, tuneForPass } from '../../base/v8-flags.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
@@ -11,6 +11,7 @@ import type { FromWorker, Outcome, ToWorker } from './messages.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
+  readonly ballast = heapBallast()
   readonly #send: (message: FromWorker) => void
   readonly #share: number
   /** The function of each open call. */
