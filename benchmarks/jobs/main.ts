@@ -1,5 +1,6 @@
 /** Runs all parts. Each of them is also a benchmark of its own. */
 import type { BenchContext, BenchRow } from 'tutti/bench'
+import * as cores from './cores.ts'
 import * as driver from './driver.ts'
 import * as flights from './flights.ts'
 import * as forest from './forest.ts'
@@ -11,5 +12,5 @@ export { threads } from './compare.ts'
 export { versions } from './python.ts'
 
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
-  for (const part of [flights, spark, forest, wide, tickets, driver]) yield* part.run(context)
+  for (const part of [flights, spark, forest, wide, tickets, cores, driver]) yield* part.run(context)
 }

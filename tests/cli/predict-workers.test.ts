@@ -180,11 +180,13 @@ it('writes the same parts if an MPI process is killed', slow, async () => {
   const args = [...new Array<string>(12).fill('rows.csv'), '--keep', 'id', '--workers', '2']
   await predict(...args, '-o', 'unbroken/')
   const others = new Set(descendantsOf(process.pid).map(({ pid }) => pid))
+  using warnings = vi.spyOn(process, 'emitWarning')
   const running = predict(...args, '-o', 'broken/', '--fabric', 'mpi')
   // Unfinished parts are in a subfolder.
   const hasPart = () => existsSync('broken') && /\/[0-9a-f-]{36}/.test(String(readdirSync('broken', { recursive: true })))
   await vi.waitUntil(hasPart, { interval: 1, timeout: 60_000 })
   kill(descendantsOf(process.pid).findLast((each) => isWorker(each) && !others.has(each.pid))!)
   expect((await running).exitCode).toBe(0)
+  expect(String(warnings.mock.calls)).toContain('other workers take over its rows')
   expect(filesIn('broken')).toEqual(filesIn('unbroken'))
 })
