@@ -26,8 +26,8 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   [/^(run .*multi30k) /, '$1 --rows 320 '],
   // One page of a system runs the network of images, the others a small one.
   [/(--system (?!bsp )\S+ --workload) lenet-5\/mnist/, '$1 mlp/waveform'],
-  // The commands for clusters differ in their hosts. Only that of the README keeps its network.
-  [/lenet-5\/mnist(?= --fabric (mpi|hybrid) (?!--hosts a:))/, 'mlp/waveform'],
+  // The commands for clusters differ in their hosts.
+  [/lenet-5\/mnist(?= --fabric (mpi|hybrid) |.* --hosts)/, 'mlp/waveform'],
   [/^(plan .*)(vgg-a-n|resnet-20)\/cifar10(?!.*--planner)/, '$1mlp/waveform'],
   [/^((?:plan|compare|run(?=.*--system auto)) (?:--steps 2 )?--workloads?) (lenet-5|mlp)\/mnist(?!.*--planner)/, '$1 mlp/waveform'],
   [/--fabrics threads,mpi/, '--fabrics threads'],
