@@ -79,9 +79,10 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
   })
 
   it('trains with dots, accounts, aliases, tcsh and an odd home, and keeps the last two kits', async () => {
+    await hosts.root('a', 'echo 127.0.1.1 me.lab.test >>/etc/hosts; rm /home/user/.ssh/authorized_keys')
     await hosts.output('c', 'usermod -s /usr/bin/tcsh -m -d "$(cat)" other', { as: 'root', input: oddHome })
     await hosts.output('b', `mkdir ${kits}/kit-{older,old} && touch -d yesterday ${kits}/kit-older && echo 'printf Welcome' >.bashrc`)
-    const { code, stderr, stdout } = await hosts.run('a', `${train} --workers 3 --hosts a,user@b.lab.test,far.away`)
+    const { code, stderr, stdout } = await hosts.run('a', `${train} --workers 3 --hosts me.lab.test,user@b.lab.test,far.away`)
     expect(code, stderr + stdout).toBe(0)
     expect(stderr).toContain(`to user@b.lab.test:/home/user/${kits}, far.away:${oddHome}/${kits}; to remove them:`)
     expect(await hosts.output('b', `ls ${kits}`)).toMatch(/^kit-\w{16}\nkit-old\nlock\n$/)

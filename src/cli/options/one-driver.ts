@@ -6,8 +6,8 @@ import { ConfigError } from '../../base/errors.ts'
  * @throws {ConfigError}
  */
 export function requireOneDriver(command: Command, env = process.env): void {
-  const { fabric, hosts } = command.opts()
-  const startsMpi = fabric === undefined ? hosts !== undefined : fabric === 'mpi' || fabric === 'hybrid'
+  const { fabric, hosts, hostsFrom } = command.opts()
+  const startsMpi = fabric === undefined ? (hosts ?? hostsFrom) !== undefined : fabric === 'mpi' || fabric === 'hybrid'
   // With `srun --pty`, only the first task has the user's shell.
   const tasks = Number(env['OMPI_COMM_WORLD_SIZE'] ?? (env['SLURM_PTY_PORT'] === undefined ? env['SLURM_STEP_NUM_TASKS'] : 1))
   if (!startsMpi || !(tasks > 1) || command.name() === 'plan') return

@@ -1,6 +1,6 @@
 import type { Work } from '../../engine/records/driver-folder.ts'
 
-/** What a command with a run folder reports, so that it can be detached, submitted, followed and stopped. */
+/** The reports of a command with a run folder, so that it can be detached, submitted, followed and stopped. */
 export interface RunWatcher {
   /**
    * The command has checked its flags, and has read no rows yet. This throws if the command is meant to run elsewhere.

@@ -25,12 +25,17 @@ const schedulerVariables = ['SLURM_JOB_ID', 'PBS_NODEFILE', 'LSB_JOBID', 'PE_HOS
 /** The names that Open MPI 4 and 5 have for the program that replaces ssh. */
 export const agentParameters = ['plm_rsh_agent', 'plm_ssh_agent', 'orte_rsh_agent']
 
-/** The value that the user has given a parameter of Open MPI. @param names - Its name and its synonyms */
-export function mpiParameter({ mpirunArgs = [] }: HostAccess, ...names: readonly string[]): string | undefined {
+/** The value of a parameter of Open MPI in the arguments or variables. @param names - Its name and its synonyms */
+function givenParameter({ mpirunArgs = [] }: HostAccess, ...names: readonly string[]): string | undefined {
   const at = mpirunArgs.findIndex((arg) => names.includes(arg))
   if (at >= 0) return mpirunArgs[at + 1]
-  const [variable] = names.flatMap((name) => process.env[`OMPI_MCA_${name}`] ?? process.env[`PRTE_MCA_${name}`] ?? [])
-  if (variable !== undefined) return variable
+  return names.flatMap((name) => process.env[`OMPI_MCA_${name}`] ?? process.env[`PRTE_MCA_${name}`] ?? [])[0]
+}
+
+/** Like {@link givenParameter}, but it also reads the files of the user and of the installation. */
+export function mpiParameter(access: HostAccess, ...names: readonly string[]): string | undefined {
+  const given = givenParameter(access, ...names)
+  if (given !== undefined) return given
   const files = [join(homedir(), '.openmpi/mca-params.conf'), join(homedir(), '.prte/mca-params.conf'), ...mpiSettingsFiles()]
   const setting = new RegExp(`^\\s*(?:${names.join('|')})[ \\t]*=[ \\t]*"?(.*?)"?\\s*$`, 'm')
   return setting.exec(files.map(readText).join('\n'))?.[1]
@@ -40,7 +45,7 @@ export function mpiParameter({ mpirunArgs = [] }: HostAccess, ...names: readonly
 export function usesSlurm(access: HostAccess): boolean {
   return (
     process.env['SLURM_JOB_ID'] !== undefined &&
-    (mpiParameter(access, 'plm') ?? mpiParameter(access, ...agentParameters) ?? 'slurm') === 'slurm'
+    (givenParameter(access, 'plm') ?? givenParameter(access, ...agentParameters) ?? 'slurm') === 'slurm'
   )
 }
 
@@ -72,5 +77,7 @@ export async function isThisHost(name: string): Promise<boolean> {
   if (name === hostname()) return true
   if (name.includes('@')) return false
   const { address } = await lookup(name, 4).catch(() => ({ address: '' }))
+  // Debian and Ubuntu give this address to the full name of the machine.
+  if (address === '127.0.1.1') return true
   return Object.values(networkInterfaces()).some((entries) => entries?.some((entry) => entry.address === address))
 }

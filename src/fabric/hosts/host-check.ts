@@ -128,7 +128,10 @@ export class HostCheck {
     const bare = (): HostVisit[] => this.#active.filter(({ needsKit }) => needsKit)
     if (bare().length === 0) return
     const { ownKit } = await import('../kit/build-kit.ts')
-    const kit = await ownKit(own, this.#signal)
+    const kit = await ownKit(own, this.#signal).catch((error) => {
+      if (!bare().every(({ mayDoWithoutKit }) => mayDoWithoutKit)) throw error
+    })
+    if (!kit) return
     await this.#onEach(bare(), (visit) => visit.lookFor(kit))
     if (bare().length === 0) return
     const parts = joinWords(['Node', 'tutti', 'Open MPI', ...(own.oneDnn ? ['oneDNN'] : [])])

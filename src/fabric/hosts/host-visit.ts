@@ -7,7 +7,7 @@ import { shellWord } from '../../base/text/shell-word.ts'
 import type { Kit } from '../kit/build-kit.ts'
 import type { Installation } from '../kit/installation.ts'
 import { awaitKit, enterKit, hasKit, sendKit } from '../kit/kit-scripts.ts'
-import { type HostAccess, remoteShell, startsDaemons } from './host-access.ts'
+import { type HostAccess, remoteShell, startsDaemons, usesSlurm } from './host-access.ts'
 import { HostProblem } from './host-problem.ts'
 import { HostShell, type ShellError } from './host-shell.ts'
 import type { Faults, ProbedHost } from './network-probe.ts'
@@ -19,18 +19,20 @@ const moveKits = 'set TUTTI_KITS to another folder'
 /** The steps that make one other host ready, in their order. Each throws a {@link HostProblem}. */
 export class HostVisit {
   readonly name: string
-  readonly shell: HostShell
+  shell: HostShell
   survey: Survey | undefined
   needsKit = false
   /** The folder of its kit, once that is complete. */
   kit: string | undefined
   probed: ProbedHost | undefined
+  readonly #newShell: () => HostShell
   readonly #own: Installation
   readonly #access: HostAccess
 
   constructor(name: string, own: Installation, access: HostAccess, signal?: AbortSignal) {
     this.name = name
-    this.shell = new HostShell(name, access, signal)
+    this.#newShell = () => new HostShell(name, access, signal)
+    this.shell = this.#newShell()
     this.#own = own
     this.#access = access
   }
@@ -41,13 +43,20 @@ export class HostVisit {
     return this.survey?.isMpiOnPath === false ? `PATH=${shellWord(dirname(this.#own.mpirun))}:$PATH` : ''
   }
 
+  /** Whether its own installation has the right versions. */
+  get mayDoWithoutKit(): boolean {
+    return this.#lacking().length === 0
+  }
+
   async logIn(): Promise<void> {
     const own = this.#own
     const survey = await surveyHost(this.shell, own).catch((error: ShellError) => {
       throw loginProblem(this.name, error, this.#access)
     })
     this.survey = survey
-    if (this.#lacking().length === 0 && survey.build === own.build && survey.mpi === own.mpi && survey.hasOneDnn) return
+    const isEqual = survey.build === own.build && survey.mpi === own.mpi && survey.hasOneDnn
+    // A kit would put the whole run on TCP.
+    if (this.mayDoWithoutKit && (isEqual || survey.hasInfiniBand)) return
     const platform = `${type()} ${machine()}`
     const mayGetKit = this.#access.kit !== false && startsDaemons(this.#access)
     if (!mayGetKit || process.platform !== 'linux') {
@@ -80,6 +89,12 @@ export class HostVisit {
     try {
       if (!(await awaitKit(this.shell, kit))) await sendKit(this.shell, kit)
     } catch (error) {
+      if (this.mayDoWithoutKit) {
+        await this.shell.close()
+        this.shell = this.#newShell()
+        this.needsKit = false
+        return
+      }
       const { message: got, exitCode = 255 } = error as ShellError
       const isCut = exitCode === 255 || got.includes('SHA-256')
       const lacksLibrary = /not found|shared libraries/.test(got)
@@ -128,7 +143,7 @@ export class HostVisit {
   /** A host that cannot get a kit may still have an installation that is close enough. */
   #doWithoutKit(expected: string, got: string, fix: string): void {
     this.needsKit = false
-    if (this.#lacking().length > 0) throw new HostProblem(this.name, 'installation', { what: 'cannot run tutti', expected, got, fix })
+    if (!this.mayDoWithoutKit) throw new HostProblem(this.name, 'installation', { what: 'cannot run tutti', expected, got, fix })
   }
 
   #explained<T>(step: Promise<T>): Promise<T> {
@@ -142,12 +157,15 @@ export class HostVisit {
 
 export function loginProblem(name: string, cause: ShellError, access: HostAccess): HostProblem {
   const [got, host] = [cause.message, shellWord(name)]
+  const what = 'cannot be reached'
+  if (usesSlurm(access))
+    return new HostProblem(name, 'login', { what, expected: 'srun to start a program', got, fix: `try: sinfo -n ${host}` })
   const fixes = [
     [/Host key verification failed/, `run ssh ${host} true, and check its key`],
     [/Permission denied \(/, `run ssh-copy-id ${host}, or ssh-add if your key has a passphrase`],
     [/^spawn \S+ ENOENT/, `install ${remoteShell(access)[0]} here`],
   ] as const
   const fix = fixes.find(([pattern]) => pattern.test(got))?.[1] ?? `try: ssh ${host} true`
-  const problem = new HostProblem(name, 'login', { what: 'cannot be reached', expected: 'ssh to work without a prompt', got, fix })
+  const problem = new HostProblem(name, 'login', { what, expected: 'ssh to work without a prompt', got, fix })
   return Object.assign(problem, { cause })
 }

@@ -1,5 +1,5 @@
 /**
- * Tells mpirun how to reach checked hosts. Instead of ssh, it calls a script of ours, the *launch agent*, which enters the kit of a host
+ * Tells mpirun how to reach checked hosts. Instead of ssh, it calls a script of tutti, the *launch agent*, which enters the kit of a host
  * before it starts the daemon of Open MPI there.
  */
 import { shellWord } from '../../base/text/shell-word.ts'
@@ -11,7 +11,7 @@ export function plainName(name: string): string {
   return name.replaceAll(/[^\w.-]/g, (character) => (character === '@' ? '-at-' : `-${character.charCodeAt(0)}-`))
 }
 
-/** Removes the user's own agent from the arguments of mpirun, because ours calls it. */
+/** Removes the user's own agent from the arguments of mpirun, because the launch agent calls it. */
 export function withoutAgent(mpirunArgs: readonly string[]): string[] {
   return mpirunArgs.filter((_, at) => !mpirunArgs.slice(Math.max(0, at - 1), at + 2).some((arg) => agentParameters.includes(arg)))
 }
@@ -26,7 +26,7 @@ export function agentVariables(report: HostReport, access: HostAccess, version: 
     // mpirun splits this value at spaces, and each daemon crashes if its host lacks the program. So the script is in a variable.
     [`${launcher}_agent`]: '/bin/sh -c $TUTTI_AGENT_START agent',
     TUTTI_AGENT_START: 'eval eval "$TUTTI_AGENT"',
-    TUTTI_AGENT: agentScript(remote, remoteShell(access), isOld ? 'orted' : 'prted'),
+    TUTTI_AGENT: agentScript(report.hosts, remoteShell(access), isOld ? 'orted' : 'prted'),
     // Only the driver has the keys and aliases of ssh.
     [`${launcher}_no_tree_spawn`]: '1',
     [`${launcher}_num_concurrent`]: String(Math.max(128, remote.length + 1)),
@@ -42,8 +42,10 @@ export function agentVariables(report: HostReport, access: HostAccess, version: 
 /** mpirun passes options of ssh, the host, commands that set the driver's paths, and the daemon with its arguments. */
 function agentScript(hosts: readonly CheckedHost[], login: readonly string[], daemon: string): string {
   const setups = [...new Set(hosts.map(({ setup }) => setup))]
-  const cases = hosts.map(({ name, kit, setup }) => {
+  const cases = hosts.map(({ name, kit, setup, survey }) => {
     const patterns = [...new Set([plainName(name), name])].map(shellWord).join('|')
+    // mpirun does not recognise every name of its own host.
+    if (survey === undefined) return `${patterns}) shift; exec /bin/sh -c "$*";;`
     return `${patterns}) host=${shellWord(name)} setup=$setup${setups.indexOf(setup)} kit=${kit ? 'yes' : ''};;`
   })
   const ssh = login.map(shellWord).join(' ')

@@ -6,7 +6,7 @@ import { availableCores, machineMemory, readText } from '../../base/memory/machi
 import { type Network, ownNetworks } from '../mpi/interfaces.ts'
 import { listenWithin } from './ports.ts'
 
-/** What a probe finds on its own host. */
+/** The facts that a probe finds on its own host. */
 export interface ProbedHost {
   /** A random token that its port returns, because another host may have the same address. */
   readonly id: string

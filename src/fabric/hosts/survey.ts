@@ -3,7 +3,7 @@ import { buildFiles, type Installation } from '../kit/installation.ts'
 import { findKits } from '../kit/kit-scripts.ts'
 import type { HostShell } from './host-shell.ts'
 
-/** What `sh` finds on a host. A text is empty if the host lacks that part. */
+/** The facts that `sh` finds on a host. A text is empty if the host lacks that part. */
 export interface Survey {
   /** Such as `Linux x86_64`. */
   readonly platform: string
@@ -20,6 +20,7 @@ export interface Survey {
   readonly tutti: string
   readonly build: string
   readonly hasOneDnn: boolean
+  readonly hasInfiniBand: boolean
   readonly mpi: string
   /** False if a login does not find the driver's Open MPI by itself. */
   readonly isMpiOnPath: boolean
@@ -43,6 +44,7 @@ say tools "$(for tool in tar gzip sha256sum find; do command -v $tool >/dev/null
 {
   say node "$(${shellWord(process.execPath)} --version)"
   [ -e ${shellWord(own.oneDnn ?? '/')} ] && say oneDnn yes
+  [ -e /dev/infiniband ] && say infiniBand yes
   say mpi "$(mpirun --version)"
   [ "$(command -v mpirun)" = ${shellWord(own.mpirun)} ] || say mpiAtPath "$(${shellWord(own.mpirun)} --version)"
 } 2>/dev/null </dev/null`)
@@ -58,6 +60,7 @@ say tools "$(for tool in tar gzip sha256sum find; do command -v $tool >/dev/null
     node,
     tutti: tutti.replace(/.*"/, ''),
     build: build.slice(0, 64),
+    hasInfiniBand: 'infiniBand' in said,
     hasOneDnn: 'oneDnn' in said,
     mpi: isMpiOnPath ? mpi : own.mpi,
     isMpiOnPath,

@@ -11,7 +11,7 @@ import type { FromWorker, Outcome, ToWorker } from './messages.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
-  readonly ballast = heapBallast()
+  readonly ballast: unknown
   readonly #send: (message: FromWorker) => void
   readonly #share: number
   /** The function of each open call. */
@@ -24,6 +24,8 @@ export class TaskServer {
   constructor(id: number, share: number, send: (message: FromWorker) => void) {
     this.#send = send
     this.#share = share
+    // A process of its own already costs much memory.
+    this.ballast = share === 0 && heapBallast()
     thisWorker.id = id
     thisWorker.ask = (question) => this.#ask(question)
     askDriverWith(thisWorker.ask)
