@@ -78,7 +78,7 @@ function commanderMessage(error: CommanderError): string {
   const isAsked = !error.message.includes('Did you mean') && askHelp.has(error.code.replace('commander.', ''))
   // The shell expands a pattern without quotes.
   const quoting = /too many arguments for '(fit|run|compare|evaluate)'/.test(error.message)
-    ? "quote a pattern, as in 'parts/*.csv', or "
+    ? "join a list with commas, quote a pattern, as in 'parts/*.csv', or "
     : ''
   const hint = isAsked ? ` (${quoting}add --help to the command to see its options)` : ''
   return `${error.message}${hint}`

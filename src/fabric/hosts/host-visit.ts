@@ -162,7 +162,7 @@ export function loginProblem(name: string, cause: ShellError, access: HostAccess
     return new HostProblem(name, 'login', { what, expected: 'srun to start a program', got, fix: `try: sinfo -n ${host}` })
   const fixes = [
     [/Host key verification failed/, `run ssh ${host} true, and check its key`],
-    [/Permission denied \(/, `run ssh-copy-id ${host}, or ssh-add if your key has a passphrase`],
+    [/Permission denied \(/, `check the account, and run ssh-copy-id ${host}, or ssh-add if your key has a passphrase`],
     [/^spawn \S+ ENOENT/, `install ${remoteShell(access)[0]} here`],
   ] as const
   const fix = fixes.find(([pattern]) => pattern.test(got))?.[1] ?? `try: ssh ${host} true`

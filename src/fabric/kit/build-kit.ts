@@ -12,8 +12,9 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { beforeExitNow } from '../../base/before-exit.ts'
 import { TransportError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { Replacement, replaceFile } from '../../base/files/replace-file.ts'
+import { isTemporary, Replacement, replaceFile } from '../../base/files/replace-file.ts'
 import { readText } from '../../base/memory/machine.ts'
+import { note } from '../../base/warn.ts'
 import { type Installation, mpiSettingsFiles } from './installation.ts'
 import { type KitFiles, nativeFiles, packageFiles } from './kit-files.ts'
 import { enterScript, ownKitsFolder } from './kit-scripts.ts'
@@ -33,6 +34,7 @@ export interface Kit {
 const blockBytes = 2 ** 22
 const blocksAtOnce = 4
 const keptArchives = 2
+const abandonedMs = 60_000
 const unusedFiles = ['*.ts', '*.[cm]ts', '*.map', '*.flags', 'dist-types', './tutti/dist/commonjs']
 
 /** Hosts that join at the same time wait for one archive. */
@@ -51,6 +53,7 @@ async function findOrBuild(own: Installation, signal: AbortSignal): Promise<Kit>
   const archive = `${base}.tgz`
   const known = objectIn(readText(`${base}.json`) ?? '') as Kit | undefined
   if (known && existsSync(archive) && statSync(archive).size === known.archiveBytes) return { ...known, archive }
+  note('packing this installation for the hosts, which is needed only once')
   const files = new Map([...packages, ...(await nativeFiles(own))])
   const links = mkdtempSync(join(tmpdir(), 'tutti-kit-'))
   const removeLinks = (): void => rmSync(links, { recursive: true, force: true })
@@ -123,7 +126,12 @@ async function* tarBlocks(folder: string): AsyncGenerator<Buffer> {
     '--format=gnu',
   ]
   const excluded = unusedFiles.map((pattern) => `--exclude=${pattern}`)
-  const tar = spawn('tar', ['-chf', '-', '-b', '128', ...repeatable, ...excluded, '.'], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] })
+  // Ctrl-C must reach only the driver. tar ends when its output closes.
+  const tar = spawn('tar', ['-chf', '-', '-b', '128', ...repeatable, ...excluded, '.'], {
+    cwd: folder,
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
   const ended = new Promise<unknown>((resolve) => tar.on('close', resolve).on('error', resolve))
   const errors = text(tar.stderr)
   let [chunks, size] = [[] as Buffer[], 0]
@@ -157,6 +165,11 @@ function newestGlibcIn(bytes: Buffer): number {
 function removeOldArchives(folder: string): void {
   const paths = readdirSync(folder).flatMap((name) => (/^archive-\w{16}\.tgz$/.test(name) ? join(folder, name) : []))
   const timeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+  // A killed driver leaves its temporary file. Another one may still write to a new file.
+  for (const path of readdirSync(folder)
+    .filter(isTemporary)
+    .map((name) => join(folder, name)))
+    if (Date.now() - timeOf(path) > abandonedMs) rmSync(path, { force: true })
   for (const path of paths.sort((a, b) => timeOf(b) - timeOf(a)).slice(keptArchives))
     for (const file of [path.replace(/tgz$/, 'json'), path]) rmSync(file, { force: true })
 }

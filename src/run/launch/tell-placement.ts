@@ -16,7 +16,7 @@ export function noteChoice({ workers, fabric, hosts = [] }: Chosen, offered: rea
   const parts = [
     `using ${counted(workers, 'worker')} with the fabric ${fabric} on ${listed(hosts)}`,
     idle.length > 0 && `no worker runs on ${listed(idle)}`,
-    workers < slots && givenWorkers(options) === undefined && `more of the ${slots} slots do not suit this job (to try them, set workers)`,
+    workers < slots && givenWorkers(options) === undefined && `all ${slots} slots would not suit this job (to try them, set --workers)`,
     workers > slots && `they take turns on ${counted(slots, 'slot')}`,
   ]
   note(parts.filter(Boolean).join('; '))
