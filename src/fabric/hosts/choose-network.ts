@@ -66,12 +66,18 @@ function blockedTo(machines: readonly Machine[], to: number, ports: string | und
     const what = `and ${target.name} have the same address`
     return new HostProblem(from.name, 'network', { what, expected: 'one for each', got: addresses.join(', '), fix: 'change one of them' })
   }
+  return cannotConnect(from.name, { ...target, addresses }, from.faults[to]![0]!, ports)
+}
+
+export type Target = Pick<Machine, 'name' | 'hasWorkers' | 'port'> & { readonly addresses: readonly string[] }
+
+export function cannotConnect(from: string, target: Target, got: string, ports: string | undefined): HostProblem {
   const open =
     ports === undefined ? 'open a range in the firewall, and name it with --ports 50000-50100' : 'open these ports in the firewall'
-  return new HostProblem(from.name, 'network', {
-    what: `cannot connect to ${target.name} at ${addresses.join(' or ')}, port ${target.port}`,
+  return new HostProblem(from, 'network', {
+    what: `cannot connect to ${target.name} at ${target.addresses.join(' or ')}, port ${target.port}`,
     expected: `TCP between all hosts on ${ports === undefined ? 'all ports from 1024' : `the ports ${ports}`}`,
-    got: from.faults[to]![0]!,
+    got,
     fix: target.hasWorkers ? open : `start the run on one of the hosts, or ${open}`,
   })
 }

@@ -14,6 +14,7 @@ import { type Installation, ownInstallation } from '../kit/installation.ts'
 import { type Network, networkOf } from '../mpi/interfaces.ts'
 import { mpirunVersion } from '../requirements.ts'
 import { type ChosenNetwork, chooseNetwork } from './choose-network.ts'
+import { findFirewalls } from './find-firewalls.ts'
 import { type HostAccess, isThisHost, mpiParameter } from './host-access.ts'
 import { HostProblem } from './host-problem.ts'
 import { HostVisit } from './host-visit.ts'
@@ -92,15 +93,16 @@ export class HostCheck {
     const options = this.#options
     const areLocal = await Promise.all(this.#names.map(isThisHost))
     const remote = this.#names.filter((_, at) => !areLocal[at])
+    const ownName = this.#names[areLocal.indexOf(true)]
     if (remote.length > 0) {
       const own = await ownInstallation(await mpirunVersion())
       for (const name of remote) this.#visits.push(new HostVisit(name, own, options, this.#signal))
       await this.#onEach(this.#active, (visit) => visit.logIn())
-      await this.#sendKits(own)
+      await this.#sendKits(own, ownName)
       await this.#onEach(this.#active, (visit) => visit.startProbe(options.mark))
     }
     using driver = await openProbe(options.ports)
-    const network = await this.#probeNetwork(driver, this.#names[areLocal.indexOf(true)])
+    const network = await this.#probeNetwork(driver, ownName)
     const hosts = this.#names.flatMap((name): CheckedHost[] => {
       if (!remote.includes(name)) return [{ ...driver, name, setup: '' }]
       const visit = this.#active.find((each) => each.name === name)
@@ -124,7 +126,7 @@ export class HostCheck {
     throwIfAborted(this.#signal)
   }
 
-  async #sendKits(own: Installation): Promise<void> {
+  async #sendKits(own: Installation, ownName: string | undefined): Promise<void> {
     const bare = (): HostVisit[] => this.#active.filter(({ needsKit }) => needsKit)
     if (bare().length === 0) return
     const { ownKit } = await import('../kit/build-kit.ts')
@@ -133,6 +135,8 @@ export class HostCheck {
     })
     if (!kit) return
     await this.#onEach(bare(), (visit) => visit.lookFor(kit))
+    if (bare().length > 0 && !this.#options.isThorough)
+      for (const [visit, problem] of await findFirewalls(this.#active, ownName, this.#options.ports)) this.#problems.set(visit, problem)
     if (bare().length === 0) return
     const parts = joinWords(['Node', 'tutti', 'Open MPI', ...(own.oneDnn ? ['oneDNN'] : [])])
     const places = listed(bare().map(({ name, survey }) => `${name}:${survey!.kitsFolder}`))

@@ -25,7 +25,7 @@ export interface ProbedHost {
 export type Faults = readonly (readonly string[])[]
 
 /** Connection timeout in ms, because a host that drops packets never responds. */
-const connectMs = 3500
+export const connectMs = 3500
 
 /** Listens for the probes of other hosts. */
 export async function openProbe(ports: string | undefined): Promise<ProbedHost & Disposable> {

@@ -9,6 +9,7 @@ export interface Survey {
   readonly platform: string
   /** The version of the GNU C library. */
   readonly glibc: string
+  readonly addresses: readonly string[]
   readonly kitsFolder: string
   readonly freeDiskBytes: number
   /** False if the disk of that folder is mounted with `noexec`. */
@@ -30,6 +31,7 @@ export async function surveyHost(shell: HostShell, own: Installation): Promise<S
   const said = await shell.run(`${findKits()}
 say kits "$kits"
 say platform "$(uname -sm)"
+say addresses "$(hostname -I 2>/dev/null)"
 say glibc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
 above=$kits
 while [ ! -d "$above" ]; do above=$(dirname "$above"); done
@@ -53,6 +55,7 @@ say tools "$(for tool in tar gzip sha256sum find; do command -v $tool >/dev/null
   return {
     platform,
     glibc: glibc.replace('glibc ', ''),
+    addresses: said['addresses']?.match(/\d+(\.\d+){3}/g) ?? [],
     kitsFolder: kits,
     freeDiskBytes: 1024 * Number(/(\d+)\s+\d+%/.exec(disk)?.[1] ?? Infinity),
     allowsPrograms: !said['mount']?.split(',').includes('noexec'),
