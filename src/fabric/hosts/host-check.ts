@@ -6,10 +6,11 @@
 import { setMaxListeners } from 'node:events'
 import { hostname } from 'node:os'
 import { throwIfAborted } from '../../base/abort.ts'
+import { messageOf } from '../../base/errors.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { formatBytes, joinWords } from '../../base/text/format.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
-import { note } from '../../base/warn.ts'
+import { note, warn } from '../../base/warn.ts'
 import { type Installation, ownInstallation } from '../kit/installation.ts'
 import { type Network, networkOf } from '../mpi/interfaces.ts'
 import { mpirunVersion } from '../requirements.ts'
@@ -132,6 +133,8 @@ export class HostCheck {
     const { ownKit } = await import('../kit/build-kit.ts')
     const kit = await ownKit(own, this.#signal).catch((error) => {
       if (!bare().every(({ mayDoWithoutKit }) => mayDoWithoutKit)) throw error
+      throwIfAborted(this.#signal)
+      warn(`${messageOf(error)}; the hosts use their own installations`)
     })
     if (!kit) return
     await this.#onEach(bare(), (visit) => visit.lookFor(kit))

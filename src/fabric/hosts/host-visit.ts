@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { packageVersion } from '../../base/files/versions.ts'
 import { formatBytes, joinWords } from '../../base/text/format.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
+import { warn } from '../../base/warn.ts'
 import type { Kit } from '../kit/build-kit.ts'
 import type { Installation } from '../kit/installation.ts'
 import { awaitKit, enterKit, hasKit, sendKit } from '../kit/kit-scripts.ts'
@@ -89,13 +90,14 @@ export class HostVisit {
     try {
       if (!(await awaitKit(this.shell, kit))) await sendKit(this.shell, kit)
     } catch (error) {
+      const { message: got, exitCode = 255 } = error as ShellError
       if (this.mayDoWithoutKit) {
+        warn(`hosts: ${this.name} did not get the kit, so it uses its own installation (${got})`)
         await this.shell.close()
         this.shell = this.#newShell()
         this.needsKit = false
         return
       }
-      const { message: got, exitCode = 255 } = error as ShellError
       const isCut = exitCode === 255 || got.includes('SHA-256')
       const lacksLibrary = /not found|shared libraries/.test(got)
       const place = `${moveKits}, which has space and may hold programs`

@@ -66,7 +66,7 @@ async function findOrBuild(own: Installation, signal: AbortSignal): Promise<Kit>
     writeFileSync(join(links, 'enter'), enterScript)
     const kit = await pack(links, archive, signal)
     replaceFile(`${base}.json`, Buffer.from(JSON.stringify(kit)))
-    removeOldArchives(dirname(archive))
+    removeOldArchives(archive)
     return kit
   } finally {
     forget()
@@ -162,14 +162,15 @@ function newestGlibcIn(bytes: Buffer): number {
   return newest
 }
 
-function removeOldArchives(folder: string): void {
+function removeOldArchives(newest: string): void {
+  const folder = dirname(newest)
   const paths = readdirSync(folder).flatMap((name) => (/^archive-\w{16}\.tgz$/.test(name) ? join(folder, name) : []))
   const timeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
   // A killed driver leaves its temporary file. Another one may still write to a new file.
   for (const path of readdirSync(folder)
     .filter(isTemporary)
     .map((name) => join(folder, name)))
-    if (Date.now() - timeOf(path) > abandonedMs) rmSync(path, { force: true })
+    if (timeOf(newest) - timeOf(path) > abandonedMs) rmSync(path, { force: true })
   for (const path of paths.sort((a, b) => timeOf(b) - timeOf(a)).slice(keptArchives))
     for (const file of [path.replace(/tgz$/, 'json'), path]) rmSync(file, { force: true })
 }
