@@ -43,7 +43,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('--hosts alone', { time
   it('fits a tiny table with one worker on each host, and predicts on all cores', async () => {
     const before = await logins()
     const notes = await notesOf(`fit table.csv --estimator logistic-regression --no-refit --out model ${named}`)
-    expect(notes).toContain('using 2 workers with the fabric mpi on b:1, other@c.lab.test:1; more of the 3 slots')
+    expect(notes).toContain('using 2 workers with the fabric mpi on b:1, other@c.lab.test:1; all 3 slots')
     expect(notes).toMatch(/2 workers, 2 processes on 2 hosts · .* free on (b|other@c)/)
     expect(await notesOf(`predict model table.csv -o there.csv ${named} --ports 50000-50100`)).toContain('using 3 workers')
     // Each command logs in once for the check, and once for its workers.
