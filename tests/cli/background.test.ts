@@ -43,7 +43,8 @@ it('reports an error of the start, and can then use the folder', slow, async () 
 })
 
 it('detaches a search without --out, which outlives its follower and saves when it is stopped', slow, async () => {
-  const search = ['--estimator', 'decision-tree', '--minutes', '30', '--workers', '1']
+  // A search of decision trees would end after one model.
+  const search = ['--estimator', 'mlp', '--minutes', '30', '--workers', '1']
   const { dir, status } = JSON.parse((await runCommand(['fit', table, '--target', 'stays', ...search, '--detach', '--json'], home)).stdout)
   stopAtEnd(dir)
   expect({ dir, status }).toEqual({ dir: expect.stringMatching(/runs\/.*-best-customers$/), status: 'running' })
