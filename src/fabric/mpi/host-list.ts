@@ -1,6 +1,9 @@
 import { ConfigError } from '../../base/errors.ts'
 import { brief } from '../../base/text/fault-text.ts'
 
+/** The public types import this file, and must compile without those of Node. */
+type Environment = Readonly<Record<string, string | undefined>>
+
 /** A host as `mpirun --host` takes it. */
 export interface HostEntry {
   readonly name: string
@@ -126,7 +129,7 @@ export function requireSlots(
 }
 
 /** The number of hosts in the list, or else in the current Slurm job, or else 1. */
-export function numberOfHosts(hosts: readonly string[] | undefined, env: NodeJS.ProcessEnv = process.env): number {
+export function numberOfHosts(hosts: readonly string[] | undefined, env: Environment = process.env): number {
   if (hosts !== undefined && hosts.length > 0) return hosts.length
   return env['SLURM_JOB_ID'] === undefined ? 1 : Number(env['SLURM_JOB_NUM_NODES'] ?? env['SLURM_NNODES'] ?? 1)
 }
@@ -142,7 +145,7 @@ const hostParameters = /^(orte_default_hostfile|rmaps_rank_file_path|orte_rankfi
 export function leavesThisHost(
   hosts: readonly string[] | undefined,
   mpirunArgs: readonly string[] = [],
-  env: NodeJS.ProcessEnv = process.env,
+  env: Environment = process.env,
 ): boolean {
   if (hosts !== undefined) return true
   if (mpirunArgs.some((arg) => hostOptions.test(arg) || hostParameters.test(arg))) return true
