@@ -51,6 +51,9 @@ export async function mpirunVersion(): Promise<string> {
   return version
 }
 
+/** @param version - The result of {@link mpirunVersion} */
+export const isOpenMpi4 = (version: string): boolean => Number(/\d+/.exec(version)) < 5
+
 async function askMpirun(): Promise<string> {
   let text: string
   try {

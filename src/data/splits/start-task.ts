@@ -1,9 +1,10 @@
+import { packageUrl } from '../../base/files/package-url.ts'
 import { ProtocolError } from '../../base/errors.ts'
 import type { ItemTask, TaskAddress } from './task.ts'
 
 /** Loads a task, and starts it. @throws {ProtocolError} unless a file of this package exports it */
 export async function startTask({ module, name }: TaskAddress, input: unknown): Promise<(item: unknown) => unknown> {
-  const folder = new URL('../../../', import.meta.url).href
+  const folder = packageUrl()
   // `module` is a URL on the driver, whose package may be in another folder.
   const { href } = new URL(module.startsWith(folder) ? module : module.replace(/^file:.*\/dist\//, './dist/'), folder)
   const isOwn = href.startsWith(folder) && !href.includes('node_modules', folder.length)

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { pathToFileURL } from 'node:url'
+import { packageUrl } from '../../base/files/package-url.ts'
 import { ConfigError, messageOf, ProtocolError, TuttiError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { CodeReference } from './job.ts'
@@ -29,8 +30,6 @@ export interface CodeBundle {
 export type SentCode = Readonly<Record<string, CodeBundle | string>>
 
 type Exports = Readonly<Record<string, unknown>>
-
-export const packageUrl = (): string => new URL('../../../', import.meta.url).href
 
 /** Stands for the worker's {@link packageUrl} in a bundle. */
 export const packageMark = 'tutti-of-this-worker:/'

@@ -2,6 +2,7 @@
  * Tells mpirun how to reach checked hosts. Instead of ssh, it calls a script of tutti, the *launch agent*, which enters the kit of a host
  * before it starts the daemon of Open MPI there.
  */
+import { isOpenMpi4 } from '../requirements.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
 import { agentParameters, type HostAccess, mpiParameter, remoteShell } from './host-access.ts'
 import type { CheckedHost, HostReport } from './host-check.ts'
@@ -18,7 +19,7 @@ export function withoutAgent(mpirunArgs: readonly string[]): string[] {
 
 /** The variables of mpirun that select the agent. @param version - The first line of `mpirun --version` */
 export function agentVariables(report: HostReport, access: HostAccess, version: string): NodeJS.ProcessEnv {
-  const isOld = Number(/\d+/.exec(version)) < 5
+  const isOld = isOpenMpi4(version)
   const [launcher, runtime] = isOld ? ['OMPI_MCA_plm_rsh', 'OMPI_MCA_orte'] : ['PRTE_MCA_plm_ssh', 'PRTE_MCA_prte']
   const remote = report.hosts.filter(({ survey }) => survey !== undefined)
   const variables: NodeJS.ProcessEnv = {

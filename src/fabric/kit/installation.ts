@@ -5,6 +5,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { packageUrl } from '../../base/files/package-url.ts'
 import { findProgram } from '../../base/files/find-program.ts'
 import { libraryNames } from '../../base/memory/onednn-names.ts'
 
@@ -25,7 +26,7 @@ export const buildFiles = ['package.json', 'dist/index.js', 'dist/run/launch/ran
 
 /** @param mpi - The result of `mpirunVersion`, which also checks that Open MPI is installed */
 export async function ownInstallation(mpi: string): Promise<Installation> {
-  const root = resolve(fileURLToPath(new URL('../../../', import.meta.url)))
+  const root = resolve(fileURLToPath(packageUrl()))
   const hash = createHash('sha256')
   for (const file of buildFiles) hash.update(readFileSync(join(root, file)))
   return { root, build: hash.digest('hex'), mpirun: resolve(findProgram('mpirun')!), mpi, oneDnn: await findOneDnn() }

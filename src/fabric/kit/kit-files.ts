@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
+import { isOpenMpi4 } from '../requirements.ts'
 import { TransportError } from '../../base/errors.ts'
 import { findProgram } from '../../base/files/find-program.ts'
 import { type Installation, mpiSettingsFiles, outputOf, prefixOf } from './installation.ts'
@@ -63,7 +64,7 @@ export async function nativeFiles({ mpirun, mpi, oneDnn }: Installation): Promis
     if (path !== undefined) return path
     throw new TransportError(`hosts: cannot copy Open MPI — expected ${name} beside ${mpirun}, got none (add its folder to the PATH)`)
   }
-  const [info, daemon] = [programOf('ompi_info'), programOf(Number(/\d+/.exec(mpi)) < 5 ? 'orted' : 'prted')]
+  const [info, daemon] = [programOf('ompi_info'), programOf(isOpenMpi4(mpi) ? 'orted' : 'prted')]
   const paths = await outputOf(info, ['--path', 'all', '--parsable'])
   const reported = (name: string): string => new RegExp(`^path:${name}:(.*)`, 'm').exec(paths)?.[1] ?? ''
   // The build of pip reports the folder in which it was made.

@@ -1,3 +1,4 @@
+import { isOpenMpi4 } from '../requirements.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import { sumOf } from '../../base/sums.ts'
 import { type HostSlots, parseHosts, workersOnHosts } from './host-list.ts'
@@ -34,7 +35,7 @@ const probes = { time: 40, intvl: 5, probes: 6 }
  * them at all. They exit by themselves when the driver tells them to, or when they lose their connection to it.
  */
 function survivalFlags(version: string): string[] {
-  return Number(/\d+/.exec(version)) < 5 ? ['--mca', 'odls_base_sigkill_timeout', String(killSeconds)] : ['--runtime-options', 'continuous']
+  return isOpenMpi4(version) ? ['--mca', 'odls_base_sigkill_timeout', String(killSeconds)] : ['--runtime-options', 'continuous']
 }
 
 /** Whether the ranks take all cores of some host. */

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { packageUrl } from '../../base/files/package-url.ts'
 import { beforeExitNow } from '../../base/before-exit.ts'
 import { endSession } from './leftovers.ts'
 import type { LifelineSpec } from './lifelines.ts'
@@ -25,7 +26,7 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   const entry = fileURLToPath(new URL('./process-entry.js', import.meta.url))
   const { extraArgs, moduleUrl, lifeline, variables } = options
   // A host with a kit has the package in another folder.
-  const module = moduleUrl.replace(new URL('../../../', import.meta.url).href, './')
+  const module = moduleUrl.replace(packageUrl(), './')
   // Task workers stay during a training, and Slurm would let the second mpirun wait for their resources.
   const overlap = process.env['SLURM_JOB_ID'] === undefined ? {} : { SLURM_OVERLAP: '1' }
   const env = {

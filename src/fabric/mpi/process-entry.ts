@@ -4,6 +4,7 @@
  */
 import { deserialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
+import { packageUrl } from '../../base/files/package-url.ts'
 import { koffi } from '../../base/memory/koffi.ts'
 import { exitNow } from '../launchers/native-exit.ts'
 import { startThread } from '../launchers/resting-threads.ts'
@@ -24,7 +25,7 @@ if (at < 0 || named === undefined) {
   process.exit(2)
 }
 
-const moduleUrl = new URL(named, new URL('../../../', import.meta.url)).href
+const moduleUrl = new URL(named, packageUrl()).href
 const workerData = JSON.parse(process.env['TUTTI_MPI_LIFELINE'] ?? '') as LifelineSpec
 // The variable contains the token, so programs that a worker starts must not inherit it.
 delete process.env['TUTTI_MPI_LIFELINE']
