@@ -26,12 +26,6 @@ export const compileOnlyHotCode = (): Disposable | undefined => change([budget])
 /** Tunes V8 for a pass over many rows, which has a few hot loops and many short-lived arrays. */
 export const tuneForPass = (): Disposable | undefined => change([budget, growth])
 
-/**
- * V8 starts a full collection when new typed arrays exceed a multiple of the heap. The heap of a task worker is so small that this would
- * happen several times for each split. This array enlarges it by 16 MB, which the collector need not scan.
- */
-export const heapBallast = (): unknown => isAdjustable && new Array<number>(2 ** 21).fill(0.5)
-
 function change(flags: readonly Flag[]): Disposable | undefined {
   if (!isAdjustable) return undefined
   const set = (value: 'usual' | 'changed'): void => setFlagsFromString(flags.map((flag) => `--${flag.name}=${flag[value]}`).join(' '))

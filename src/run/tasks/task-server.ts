@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
-import { heapBallast, tuneForPass } from '../../base/v8-flags.ts'
+import { tuneForPass } from '../../base/v8-flags.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
@@ -11,7 +11,6 @@ import type { FromWorker, Outcome, ToWorker } from './messages.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
-  readonly ballast: unknown
   readonly #send: (message: FromWorker) => void
   readonly #share: number
   /** The function of each open call. */
@@ -24,8 +23,6 @@ export class TaskServer {
   constructor(id: number, share: number, send: (message: FromWorker) => void) {
     this.#send = send
     this.#share = share
-    // A process of its own already costs much memory.
-    this.ballast = share === 0 && heapBallast()
     thisWorker.id = id
     thisWorker.ask = (question) => this.#ask(question)
     askDriverWith(thisWorker.ask)
