@@ -17,12 +17,16 @@ interface Problem {
   /** Replaces c in the list of hosts. */
   readonly host?: string
   readonly message: RegExp
+  /** Replaces the run. */
+  readonly command?: string
 }
 
 const printing = (program: string, text: string): string =>
   `printf '#!/bin/sh\\necho ${text}\\n' >/run/program; chmod +x /run/program; mount --bind /run/program /usr/bin/${program}`
 const cacheWith = (option: string): string => `mkdir /home/user/.cache; mount -t tmpfs -o uid=user,${option} tmpfs /home/user/.cache`
 const dropping = (rule: string): string => `nft 'table ip wall { chain input { type filter hook input priority 0; ${rule} drop; }; }'`
+
+const firewall = { cause: dropping('iif eth0 tcp dport != 22 tcp flags == syn'), message: /cannot connect to c / }
 
 const problems: Readonly<Record<string, Problem>> = {
   'a host that is down': { cause: dropping(''), message: /c cannot be reached .*timed out/ },
@@ -33,7 +37,8 @@ const problems: Readonly<Record<string, Problem>> = {
   'an old C library': { cause: printing('getconf', 'glibc 2.17'), message: /C library .*2\.17/ },
   'a full disk': { cause: cacheWith('size=1m'), message: /free some space/ },
   'a noexec folder': { cause: cacheWith('noexec'), message: /TUTTI_KITS.*programs|programs.*TUTTI_KITS/ },
-  'a firewall': { cause: dropping('iif eth0 tcp dport != 22 tcp flags == syn'), message: /cannot connect to c / },
+  'a firewall': firewall,
+  'a firewall by doctor': { ...firewall, command: 'tutti doctor --hosts b,c >&2' },
 }
 
 export async function* run({ log, rounds = 2, kept }: BenchContext): AsyncGenerator<BenchRow> {
@@ -89,13 +94,13 @@ async function secondsToFirstStep(hosts: SshHosts, names: string): Promise<numbe
   return seconds
 }
 
-async function secondsToReport(hosts: SshHosts, { cause = '', host = 'c', message }: Problem): Promise<number> {
+async function secondsToReport(hosts: SshHosts, { cause = '', host = 'c', message, command }: Problem): Promise<number> {
   await hosts.powerOff('c')
   await hosts.boot('c')
   await emptyCaches(hosts)
   await hosts.root('c', cause)
   const started = performance.now()
-  const { code, stderr } = await hosts.run('a', commandOn(`b,${host}`))
+  const { code, stderr } = await hosts.run('a', command ?? commandOn(`b,${host}`))
   if (code === 0 || !message.test(stderr)) throw new Error(`start: wrong report of a problem — expected ${message}, got ${stderr}`)
   return (performance.now() - started) / 1000
 }

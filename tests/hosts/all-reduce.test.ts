@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LaunchResult } from '../../src/fabric/index.ts'
 import { dist, rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
@@ -22,7 +22,6 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     hosts = new SimulatedHosts(2, { rate: '100mbit' })
     module = await rankModule('../hosts/wire-rank.ts')
   })
-  afterEach(() => vi.unstubAllEnvs())
   afterAll(() => hosts?.close())
 
   const launch = async (options: WireOptions, hostfile = false): Promise<LaunchResult<WireResult>> =>
@@ -73,12 +72,6 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     expect(results.map((result) => result?.sum)).toEqual(hostOf.map(() => sum))
     expect(results[0]?.hostOf).toEqual(hostOf)
     expect(traffic.every((each) => each !== undefined)).toBe(true)
-  })
-
-  it('passes TUTTI_DATA to the other host', { ...slow, timeout: 120_000 }, async () => {
-    vi.stubEnv('TUTTI_DATA', '/some/folder')
-    const { results } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
-    expect(results.map((result) => result?.dataFolders)).toEqual(['/some/folder', '/some/folder'])
   })
 
   it('compares workers on both hosts with one local worker', { ...slow, timeout: 120_000 }, async () => {

@@ -54,18 +54,6 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     expect(results.map((result) => result?.sum)).toEqual([3, 3])
   })
 
-  it.concurrent('a firewall that allows only ssh is named, and nothing is left behind', { timeout: 120_000 }, async () => {
-    using hosts = twoHosts()
-    // Sends the packets of all other ports to a router that does not exist.
-    hosts.ip(1, 'neigh', 'add', '10.77.0.99', 'lladdr', '02:00:00:00:00:77', 'dev', hosts.link, 'nud', 'permanent')
-    hosts.ip(1, 'route', 'add', 'default', 'via', '10.77.0.99', 'table', '7')
-    hosts.ip(1, 'rule', 'add', 'sport', '1024-65534', 'table', '7')
-    const { error } = await launch(hosts, { job: { length: 1000, algorithm: 'native', times: 1 } })
-    expect(error?.code).toBe('TRANSPORT')
-    expect(error?.message).toMatch(/^hosts: 10\.77\.0\.\d cannot connect to 10\.77\.0\.\d at 10\.77\.0\.\d, port \d+ — .* no answer/)
-    expect(hosts.processes()).toEqual([])
-  })
-
   it.concurrent('a disconnected host is lost, even with a very long timeout', { timeout: 120_000 }, async () => {
     using hosts = twoHosts()
     const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.link } as const

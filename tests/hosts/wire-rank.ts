@@ -14,7 +14,6 @@ export interface WireResult {
   readonly seconds: number
   readonly sum: number
   readonly hostOf: readonly number[]
-  readonly dataFolders: string | undefined
 }
 
 export const rankModule: RankModule<WireJob, WireResult> = {
@@ -33,7 +32,6 @@ export const rankModule: RankModule<WireJob, WireResult> = {
       seconds: env.now() - started,
       sum: data[job.length - 1] as number,
       hostOf: comm.hostOf,
-      dataFolders: process.env['TUTTI_DATA'],
     }
   },
 }

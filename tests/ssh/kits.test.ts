@@ -89,7 +89,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     await expect.poll(() => hosts.left(), { timeout: 30_000 }).toEqual([])
   })
 
-  it('names a firewall, and replaces only a kit that has lost a file', async () => {
+  it('names a firewall before it sends anything, and replaces only a kit that has lost a file', async () => {
     const rules = 'iif lo accept; ct state established accept; tcp dport { 22, 2222 } accept; th dport 50000-50030 accept'
     for (const host of hosts.names)
       await hosts.root(host, `echo 'table ip wall { chain in { type filter hook input priority 0; policy drop; ${rules}; }; }' | nft -f -`)
@@ -98,8 +98,13 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(stderr).toMatch(/b cannot connect to a .*start the run on one of the hosts/)
     expect(stderr).not.toContain('sending')
     const lines = await doctor('--hosts b,far.away')
-    expect(lines['stderr']).toMatch(/sending .* to b:\S+; /)
+    expect(lines['stderr']).not.toContain('sending')
+    expect(lines['b']).toContain('fix the network first')
     expect(lines['network']).toMatch(/cannot connect to .* no answer .*--ports 50000-50100/)
+    // Only the probes test a host that needs no kit.
+    expect((await doctor('--hosts a,far.away'))['network']).toMatch(/cannot connect to .* port \d+ — .* no answer/)
+    expect((await doctor('--hosts b,far.away --ports 50000-50030'))['stderr']).toMatch(/sending .* to b:\S+; /)
+    await expect.poll(() => hosts.left(), { timeout: 30_000 }).toEqual([])
   })
 
   it('trains through the open ports, avoids a dead network, and sends no secret', async () => {
@@ -107,10 +112,11 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
       await hosts.root(host, `ip link add dead up type veth peer name end; ip link set end up; ip address add 10.9.0.${at + 1}/24 dev dead`)
     const secrets = 'AWS_SECRET_ACCESS_KEY=hush TUTTI_AMQP_URL=amqp://me:hush@a TUTTI_MY_TOKEN=hush'
     const flags = '--steps 100000000 --workers 3 --hosts a,b,far.away --ports 50000-50030 --out walled --checkpoint-every-seconds 1'
-    const running = hosts.spawn('a', `echo $$ >pid; ${secrets} exec ${train} ${flags}`)
+    const running = hosts.spawn('a', `echo $$ >pid; TUTTI_DATA=/some/folder ${secrets} exec ${train} ${flags}`)
     await expect.poll(() => hosts.output('a', 'ls walled/checkpoint'), { timeout: 120_000, interval: 500 }).toContain('latest.json')
     const variables = await hosts.output('b', 'for pid in $(pgrep -u user); do cat /proc/$pid/{environ,cmdline}; done 2>&1; true')
     expect(variables).toContain('TUTTI_KIT=')
+    expect(variables).toContain('TUTTI_DATA=/some/folder')
     expect(variables).not.toContain('hush')
     expect((await doctor('--hosts b --remove-kits'))['b']).toContain('a run uses 1 kit')
     await hosts.output('a', 'kill $(cat pid)')

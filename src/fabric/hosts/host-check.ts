@@ -26,7 +26,7 @@ import type { Survey } from './survey.ts'
 const leaveMs = 3000
 
 export interface CheckOptions extends HostAccess {
-  /** Continues with the other hosts after a problem, and so sends them the kit (default: false). */
+  /** Continues with the other hosts after a problem of one host, and so sends them the kit (default: false). */
   readonly isThorough?: boolean
   /** Closing the check ends the daemons that have this token on their command line. */
   readonly mark?: string
@@ -114,7 +114,7 @@ export class HostCheck {
 
   /** The hosts with which the check continues. */
   get #active(): HostVisit[] {
-    const mayWaitForKit = this.#options.isThorough || this.#problems.size === 0
+    const mayWaitForKit = [...this.#problems.values()].every(({ stage }) => this.#options.isThorough && stage !== 'network')
     return this.#visits.filter((visit) => !this.#problems.has(visit) && (mayWaitForKit || !visit.needsKit))
   }
 
@@ -138,7 +138,7 @@ export class HostCheck {
     })
     if (!kit) return
     await this.#onEach(bare(), (visit) => visit.lookFor(kit))
-    if (bare().length > 0 && !this.#options.isThorough)
+    if (bare().length > 0)
       for (const [visit, problem] of await findFirewalls(this.#active, ownName, this.#options.ports)) this.#problems.set(visit, problem)
     if (bare().length === 0) return
     const parts = joinWords(['Node', 'tutti', 'Open MPI', ...(own.oneDnn ? ['oneDNN'] : [])])

@@ -8,6 +8,7 @@ import { warn } from '../../base/warn.ts'
 import type { Kit } from '../kit/build-kit.ts'
 import type { Installation } from '../kit/installation.ts'
 import { awaitKit, enterKit, hasKit, sendKit } from '../kit/kit-scripts.ts'
+import { within } from '../within.ts'
 import { type HostAccess, remoteShell, startsDaemons, usesSlurm } from './host-access.ts'
 import { HostProblem } from './host-problem.ts'
 import { HostShell, type ShellError } from './host-shell.ts'
@@ -16,6 +17,8 @@ import { type Survey, surveyHost } from './survey.ts'
 
 const installThere = 'install Node, tutti and Open MPI there at the same paths as here'
 const moveKits = 'set TUTTI_KITS to another folder'
+/** ssh gives up earlier on a host that is down. */
+const slowLoginMs = 10_000
 
 /** The steps that make one other host ready, in their order. Each throws a {@link HostProblem}. */
 export class HostVisit {
@@ -51,9 +54,12 @@ export class HostVisit {
 
   async logIn(): Promise<void> {
     const own = this.#own
-    const survey = await surveyHost(this.shell, own).catch((error: ShellError) => {
+    const login = surveyHost(this.shell, own).catch((error: ShellError) => {
       throw loginProblem(this.name, error, this.#access)
     })
+    if ((await within(slowLoginMs, login)) === undefined)
+      warn(`hosts: the login to ${this.name} has taken ${slowLoginMs / 1000} s so far (check its login scripts and its home folder)`)
+    const survey = await login
     this.survey = survey
     const isEqual = survey.build === own.build && survey.mpi === own.mpi && survey.hasOneDnn
     // A kit would put the whole run on TCP.

@@ -1,5 +1,6 @@
 /** Remembers the checks that have passed, because one command may start its workers many times. */
 import { messageOf } from '../../base/errors.ts'
+import { warn } from '../../base/warn.ts'
 import { type HostAccess, remoteShell } from './host-access.ts'
 import { type CheckedHost, checkHosts, type HostReport } from './host-check.ts'
 import { errorOfHosts } from './host-problem.ts'
@@ -68,7 +69,11 @@ export async function usableHosts(names: readonly string[], access: HostAccess, 
   const known = recent.find((answers) => names.every((name) => answers.has(name)))
   if (known) return known
   const { problems, ...found } = await checkHosts(names, { ...access, signal, isThorough: true })
-  if (problems.some(({ stage }) => stage === 'network')) return new Map()
+  const blocked = problems.find(({ stage }) => stage === 'network')
+  if (blocked) {
+    warn(blocked.message)
+    return new Map()
+  }
   const leftOut = new Map(problems.map(({ host, message }) => [host, message]))
   const check = { key, report: { ...found, problems: [] }, leftOut, atMs: nowMs() }
   addChecks([check])

@@ -6,7 +6,7 @@ import { type CheckedHost, checkHosts } from '../../../fabric/hosts/host-check.t
 import { HostShell, type ShellError } from '../../../fabric/hosts/host-shell.ts'
 import { loginProblem } from '../../../fabric/hosts/host-visit.ts'
 import { ownKitsFolder, removeKits } from '../../../fabric/kit/kit-scripts.ts'
-import { type Check, ok, problem } from './check.ts'
+import { type Check, missing, ok, problem } from './check.ts'
 
 /** One line for each host and each problem, and one for the network. */
 export async function hostChecks(names: readonly string[], access: HostAccess, signal: AbortSignal): Promise<Check[]> {
@@ -14,7 +14,11 @@ export async function hostChecks(names: readonly string[], access: HostAccess, s
   const checks = hosts.map((host) => ok(host.name, describeHost(host)))
   for (const { stage, host, detail, fix } of problems)
     checks.push(stage === 'network' ? problem('network', shownText(`${host} ${detail}`), fix) : problem(host, shownText(detail), fix))
-  if (network.problems.length === 0 && hosts.some(({ survey }) => survey))
+  const isBlocked = problems.some(({ stage }) => stage === 'network')
+  for (const name of new Set(names))
+    if (!checks.some((check) => check.name === name))
+      checks.push(missing(name, 'the login works; tutti was not started', 'fix the network first'))
+  if (!isBlocked && hosts.some(({ survey }) => survey))
     checks.push(ok('network', `${network.networks.join(', ')}, ${access.ports ? `ports ${access.ports}` : 'any port'}`))
   return checks
 }
