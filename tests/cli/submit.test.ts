@@ -3,6 +3,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
+import { choosesOnHosts } from '../../src/fabric/host-choice.ts'
+import { defaultSystem } from '../../src/systems/default-system.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -37,6 +39,16 @@ it('takes whole nodes, unless the user has chosen otherwise', async () => {
   const own = await scriptOf('-p', 'long', '--ntasks-per-node=3', '-N2', '--', 'run', '--config', config)
   expect(own).toContain('#SBATCH -p long\n#SBATCH --ntasks-per-node=3\n')
   expect(own).not.toMatch(/--exclusive|--workers|--fabric/)
+})
+
+it('names the system for several workers, which `--workers auto` alone does not choose', async () => {
+  expect(await scriptOf('-N2', '--', 'run', '--workload', 'rl/cart-pole')).toContain('--system rl-ppo')
+  expect(await scriptOf('-N2', '--', 'run', '--workload', 'mlp/waveform')).not.toContain('--system')
+  for (const [name, value] of Object.entries({ JOB_ID: '7', JOB_NODELIST: 'b,c', TASKS_PER_NODE: '4(x2)' }))
+    vi.stubEnv(`SLURM_${name}`, value)
+  const options = { fabric: 'mpi', workers: 'auto' } as const
+  expect(choosesOnHosts(options)).toBe(true)
+  expect(defaultSystem(['rl-dqn', 'rl-apex'], options)).toBe('rl-dqn')
 })
 
 it('keeps arguments as text, and secrets out of the script', async () => {

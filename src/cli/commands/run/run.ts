@@ -158,7 +158,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   const systemId = system?.id ?? defaultSystem(defaultSystems, settings)
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
   const goesOn = claimRunFolder(dir, flags)
-  output.watcher?.onFolder(dir, { ...settings })
+  output.watcher?.onFolder(dir, { ...settings, defaultSystems })
   await api.checkHostsOf(spreadOf({ ...settings }), stop.signal)
   const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
     if (choosesOnHosts(settings)) return

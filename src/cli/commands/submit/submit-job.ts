@@ -3,6 +3,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import { joinWords } from '../../../base/text/format.ts'
 import { usesMpi } from '../../../fabric/launch.ts'
+import { defaultSystem, systemForHosts } from '../../../systems/default-system.ts'
 import type { CheckedCommand } from '../../background/checked-command.ts'
 import { claimFolder, nextCommands } from '../../background/run-state.ts'
 import { callSlurm } from '../../background/slurm.ts'
@@ -16,6 +17,9 @@ import { type JobSize, logOptions, maySpanNodes, sbatchOptions } from './sbatch-
 export interface SubmitFlags extends JobSize {
   readonly print?: boolean
 }
+
+/** `tutti run` also reports the default systems of its workload. */
+type CheckedSettings = RunSettings & { readonly defaultSystems?: readonly [string, string] }
 
 /** The commands that can resume by themselves. */
 const resumable = ['fit', 'run', 'stream']
@@ -37,7 +41,7 @@ export async function submitJob(
   // The run has finished earlier, and the command has said so.
   if (!checked) return
   const { dir } = checked
-  const settings = checked.settings as RunSettings
+  const settings = checked.settings as CheckedSettings
   const added = [...resumeFlags(checked), ...workerFlags(settings, flags, maySpanNodes(flags, options))]
   await checkTable(settings, output)
   const { text, secrets, omitted } = jobScript(dir, checked.argumentsWith(args, added), options)
@@ -76,7 +80,7 @@ function resumeFlags({ command, dir }: CheckedCommand): string[] {
 }
 
 /** Lets the run use all nodes of the job, and continue without a lost one. The user's own settings stay. */
-function workerFlags(settings: RunSettings, { nodes = 1 }: JobSize, maySpan: boolean): string[] {
+function workerFlags(settings: CheckedSettings, { nodes = 1 }: JobSize, maySpan: boolean): string[] {
   const { fabric = maySpan ? 'mpi' : 'threads', workers, minWorkers, restarts } = settings
   if ('group' in settings) throw new ConfigError('submit: --group does not apply, because the sites are the workers (use --detach)')
   if (nodes > 1 && !usesMpi(fabric))
@@ -87,5 +91,13 @@ function workerFlags(settings: RunSettings, { nodes = 1 }: JobSize, maySpan: boo
     ...(settings.fabric === undefined && maySpan ? ['--fabric', fabric] : []),
     ...(workers === undefined ? ['--workers', 'auto'] : []),
     ...(minWorkers === undefined && maySpan && usesMpi(fabric) && restarts !== 0 ? ['--min-workers', '1'] : []),
+    ...(usesMpi(fabric) && (workers ?? 'auto') === 'auto' ? systemFlags(settings) : []),
   ]
+}
+
+/** `--workers auto` may keep a default system that uses only one worker. */
+function systemFlags({ system, defaultSystems }: CheckedSettings): string[] {
+  if (system !== undefined || defaultSystems === undefined) return []
+  const spread = systemForHosts(defaultSystems[1])
+  return spread === defaultSystem(defaultSystems, { workers: 'auto' }) ? [] : ['--system', spread]
 }
