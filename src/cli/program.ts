@@ -108,7 +108,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
       const isDetached = command.opts()['detach'] === true && !isSupervised
       // The flag must not be saved with the others.
       if (!caller) delete command.opts()['detach']
-      if (!caller && !isSupervised) requireOneDriver(command)
+      if (!caller && !isSupervised && command.name() !== 'plan') requireOneDriver(command.opts())
       if (caller || isDetached) output.watcher = endAfterChecks(command, caller ?? '--detach')
       remote = await openRemoteFolder(command, output)
       if (!remote) output.watcher ??= reports

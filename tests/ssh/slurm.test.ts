@@ -74,13 +74,22 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('long runs', () => {
   })
 
   it('srun runs a script on its tasks, but not a command that starts its own workers', async () => {
-    const refused = await onLogin(`srun -w c,d -n2 tutti ${endless} --fabric mpi --workers 2`)
-    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('srun has started this command 2 times') })
+    await hosts.write('a', '/shared/mpi.json', '{ "fabric": "mpi" }')
+    for (const flags of ['--fabric mpi', '--config mpi.json']) {
+      const refused = await onLogin(`srun -w c,d -n2 tutti ${endless} ${flags} --workers 2`)
+      expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('srun has started this command 2 times') })
+    }
     const script = `import { runWorkload } from 'tutti'
 const { config, summary } = await runWorkload('ols/linear', { fabric: 'mpi', workers: 2, rows: 500 })
 console.log(config.processes, summary.status)`
     await hosts.write('a', '/shared/train.mjs', script)
     expect(await outputOf('srun --mpi=pmix -w c,d -n2 tutti exec train.mjs')).toBe('2 done')
+  })
+
+  it('mpirun finds a tutti that is only on the PATH of the user, with the flags of the manual', async () => {
+    await outputOf('mkdir bin && cp /usr/local/bin/tutti bin/own-tutti')
+    const mpirun = 'mpirun -H c,d -n 2 --bind-to none -x PATH'
+    expect(await outputOf(`PATH=/shared/bin:$PATH ${mpirun} own-tutti exec train.mjs`)).toBe('2 done')
   })
 
   it('a search uses all slots of salloc', async () => {

@@ -3,6 +3,8 @@ import { beforeExitNow } from '../../base/before-exit.ts'
 import { watchPasses } from '../../data/splits/progress.ts'
 import { DriverFolder, type DriverProgress, type Work } from '../../engine/records/driver-folder.ts'
 import type { FolderLock } from '../../engine/records/folder-lock.ts'
+import { requireOneDriver } from '../options/one-driver.ts'
+import type { Settings } from '../options/run-options.ts'
 import type { RunWatcher, WatchedEvent } from '../terminal/run-watcher.ts'
 
 const reportEveryMs = 1000
@@ -22,8 +24,10 @@ export class DriverReports implements RunWatcher, Disposable {
     this.#isSupervised = isSupervised
   }
 
-  onFolder(dir: string): void {
+  onFolder(dir: string, settings: Settings = {}): void {
     if (this.#folder) return
+    // Only now are the settings of `--config` and `--resume` known.
+    if (!this.#isSupervised) requireOneDriver(settings)
     this.#folder = new DriverFolder(dir)
     const timer = setInterval(() => this.#report(), reportEveryMs).unref()
     // A pass over a large table may block the timer.
