@@ -23,11 +23,11 @@ it('the joined model gives the same outputs as the model with separate inputs', 
   expect(await whole.predict(Float32Array.from(rows.flat()))).toEqual(expected)
 })
 
-it('rejects inputs with different dtypes', () => {
+it('joins inputs with different dtypes to float32', () => {
   const mixed = nn.model('mixed', { x: [2], id: { shape: [1], dtype: 'int32' } }, ({ x, id }) =>
     nn.dense(nn.concat([x, nn.flatten(nn.embedding(id, 5, 2))], 1), 2),
   )
-  expect(() => joinInputs(mixed)).toThrow(/mixed: input id takes int32 and x float32/)
+  expect(joinInputs(mixed).graph.inputs[0]).toMatchObject({ name: 'x', dtype: 'float32' })
 })
 
 it('accepts an input named x', () => {

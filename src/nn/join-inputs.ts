@@ -1,45 +1,83 @@
-import { ConfigError } from '../base/errors.ts'
 import { GraphBuilder, type Value } from './graph/builder.ts'
-import { elementCount } from './graph/graph.ts'
-import { type InputShapes, inputType, Model } from './model.ts'
+import { elementCount, elementsPerSample, type Graph, type GraphInput } from './graph/graph.ts'
+import { type InputShapes, Model } from './model.ts'
 
 /**
- * Returns the same model with a single input `x`. The original inputs read consecutive columns of `x`, in order.
- * @throws {ConfigError} if the inputs have different dtypes, because a row has only one
+ * Returns the same model with a single input `x`. The original inputs read consecutive columns of `x`, in order. It is int32 only if all of
+ * them are.
  */
 export function joinInputs(model: Model): Model {
-  const inputs = Object.entries(model.inputs).map(([name, spec]) => ({ name, ...inputType(spec) }))
-  if (inputs.length < 2) return model
-  const [{ name: first, dtype }] = inputs as [(typeof inputs)[0]]
-  const other = inputs.find((input) => input.dtype !== dtype)
-  if (other !== undefined)
-    throw new ConfigError(
-      `${model.name}: input ${other.name} takes ${other.dtype} and ${first} ${dtype} — expected one dtype, because all inputs come from the same rows (replace the embedding with nn.dense on one-hot columns)`,
-    )
-  const { graph } = model
-  const others = graph.inputs.filter(({ name }) => !(name in model.inputs))
+  const parts = Object.keys(model.inputs).map((name) => model.graph.inputs.find((input) => input.name === name)!)
+  if (parts.length < 2) return model
+  const dtype = parts.every((part) => part.dtype === 'int32') ? 'int32' : 'float32'
   const builder = new GraphBuilder()
-  const columns = inputs.reduce((sum, { shape }) => sum + elementCount(shape), 0)
-  const rows = builder.input('x', ['batch', columns], dtype)
-  const values = new Map<string, Value>(others.map(({ name, shape, dtype: kind }) => [name, builder.input(name, shape, kind)]))
-  let end = 0
-  for (const { name, shape } of inputs) {
-    const start = end
-    end += elementCount(shape)
-    const own = builder.add('slice', [rows], { dim: 1, start, end }, name)
-    values.set(name, shape.length === 1 ? own : builder.add('reshape', [own], { shape: ['batch', ...shape] }, name))
-  }
-  const valueAt = (id: string): Value => values.get(id) as Value
-  for (const { id, op, inputs: read, attrs, layer } of graph.nodes) values.set(id, builder.add(op, read.map(valueAt), attrs, layer))
-  for (const { name, value } of graph.outputs) builder.output(name, valueAt(value))
-  const joined = { x: dtype === 'float32' ? [columns] : { shape: [columns], dtype } }
-  return new Model<InputShapes>({ ...model.toJSON(), inputs: joined, graph: builder.build() })
+  const values = addJoined(builder, 'x', dtype, parts)
+  for (const input of model.graph.inputs) if (!parts.includes(input)) builder.input(input.name, input.shape, input.dtype)
+  const copyOf = copyNodes(builder, model.graph.nodes, values)
+  for (const { name, value } of model.graph.outputs) builder.output(name, copyOf(value))
+  const shape = [elementsPerSample(builder.value('x').shape)]
+  return new Model<InputShapes>({
+    ...model.toJSON(),
+    inputs: { x: dtype === 'float32' ? shape : { shape, dtype } },
+    graph: builder.build(),
+  })
 }
 
-/** The columns of `x` that each original input reads, if the model comes from {@link joinInputs}. Unread inputs are missing. */
-export function joinedInputs({ inputs, graph }: Model): { readonly name: string; readonly start: number; readonly end: number }[] {
-  if (Object.keys(inputs).join() !== 'x') return []
-  const readers = graph.nodes.filter((node) => node.inputs.includes('x'))
+/** Adds an input whose consecutive columns are the `parts`. @returns the value of each part by its name */
+export function addJoined(
+  builder: GraphBuilder,
+  input: string,
+  dtype: 'float32' | 'int32',
+  parts: readonly GraphInput[],
+): Map<string, Value> {
+  const columns = parts.reduce((sum, { shape }) => sum + elementsPerSample(shape), 0)
+  const rows = builder.input(input, ['batch', columns], dtype)
+  const values = new Map<string, Value>()
+  let end = 0
+  for (const { name, shape, dtype: wanted } of parts) {
+    const start = end
+    end += elementsPerSample(shape)
+    const own = builder.add('slice', [rows], { dim: 1, start, end }, name)
+    const typed = wanted === dtype ? own : builder.add('toInt', [own], {}, name)
+    values.set(name, shape.length === 2 ? typed : builder.add('reshape', [typed], { shape }, name))
+  }
+  return values
+}
+
+/**
+ * Adds the nodes of another graph.
+ * @param values - The values that replace those of the other graph. The copies are added to it.
+ * @returns a function that finds the counterpart of a value
+ */
+export function copyNodes(builder: GraphBuilder, nodes: Graph['nodes'], values: Map<string, Value>): (id: string) => Value {
+  const copyOf = (id: string): Value => values.get(id) ?? builder.value(id)
+  for (const { id, op, inputs, attrs, layer } of nodes) values.set(id, builder.add(op, inputs.map(copyOf), attrs, layer))
+  return copyOf
+}
+
+/** An original input, and its columns in the joined one. */
+export interface JoinedPart {
+  readonly name: string
+  readonly start: number
+  readonly end: number
+  /** The shape of one sample. */
+  readonly shape: readonly number[]
+}
+
+/** The original inputs, if the model comes from {@link joinInputs}. Unread inputs are missing. */
+export function joinedInputs({ inputs, graph }: Model): JoinedPart[] {
+  return Object.keys(inputs).join() === 'x' ? joinedParts(graph, 'x') : []
+}
+
+/** The parts of an input from {@link addJoined}. Empty for other inputs. */
+export function joinedParts({ nodes }: Graph, input: string): JoinedPart[] {
+  const readers = nodes.filter((node) => node.inputs.includes(input))
   const slices = readers.filter((node) => node.op === 'slice').filter(({ attrs, layer }) => attrs.dim === 1 && layer !== undefined)
-  return slices.length < readers.length ? [] : slices.map(({ layer, attrs: { start, end } }) => ({ name: layer!, start, end }))
+  if (slices.length < readers.length) return []
+  return slices.map((slice) => {
+    const { start, end } = slice.attrs
+    const own = nodes.slice(nodes.indexOf(slice), nodes.indexOf(slice) + 3).filter(({ layer }) => layer === slice.layer)
+    const shape = own.at(-1)!.shape.slice(1).map(Number)
+    return { name: slice.layer!, start, end, shape: elementCount(shape) === end - start ? shape : [end - start] }
+  })
 }

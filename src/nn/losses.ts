@@ -4,16 +4,17 @@
  */
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import type { GraphBuilder, Value } from './graph/builder.ts'
-import { elementsPerSample, formatShape, isBatchDim, perSample, type Shape, type TensorType, timesBatch } from './graph/graph.ts'
+import { elementsPerSample, formatShape, isBatchDim, perSample, sameShape, type Shape, type TensorType, timesBatch } from './graph/graph.ts'
+import { upTo } from '../base/up-to.ts'
 
 /**
  * The available losses.
  *
  * - `cross-entropy`: −log softmax(output)[target] for each row of logits. The output is `[batch, classes]`. If a sample has several
- *   positions, such as tokens or pixels, it is `[batch*positions, classes]` or `[batch, positions, classes]`. The target is int32 `[batch]`
- *   or `[batch, positions]`. Positions with target −1 are ignored. The divisor counts positions.
- * - `binary-cross-entropy`: −log σ(output) for target 1, −log(1 − σ(output)) for target 0. The output is `[batch]` or `[batch, 1]`, and
- *   the target is float32.
+ *   positions, such as tokens or pixels, it is `[batch*positions, classes]`, `[batch, positions, classes]` or `[batch, classes, height,
+ *   width, …]`. The target is int32 `[batch]` or `[batch, positions]`. Positions with target −1 are ignored. The divisor counts positions.
+ * - `binary-cross-entropy`: the mean of −log σ(output) for target 1, and −log(1 − σ(output)) for target 0, over the outputs. The target is
+ *   float32 `[batch]` or `[batch, outputs]`.
  * - `mean-squared-error`: the mean of (output − target)² over the outputs. The target is float32 with the shape of the output.
  */
 export const lossNames = ['cross-entropy', 'binary-cross-entropy', 'mean-squared-error'] as const
@@ -28,10 +29,29 @@ export function requireLoss(name: string): LossName {
   return found
 }
 
-/** The shape in which cross-entropy reads an output: a sequence becomes one row for each position. */
+/** Whether cross-entropy reads an output as an image or a volume, whose channels are the classes. */
+export const hasClassesFirst = (output: Shape): boolean => output.length > 3 && output[0] === 'batch'
+
+/** The shape in which cross-entropy reads an output: a sequence or an image becomes one row for each position. */
 export function rowsOfLogits(output: Shape): Shape {
+  if (hasClassesFirst(output)) return [timesBatch(elementsPerSample(output.slice(2))), output[1]!]
   const [rows, positions, classes] = output
   return output.length === 3 && rows === 'batch' ? [timesBatch(Number(positions)), classes!] : output
+}
+
+/** Rearranges an output into {@link rowsOfLogits}. */
+export function asLogits(output: Value): Value {
+  const { builder, shape } = output
+  if (rowsOfLogits(shape) === shape) return output
+  const layer = builder.node(output.id)?.layer
+  const permutation = [0, ...upTo(shape.length).slice(2), 1]
+  const classesLast = hasClassesFirst(shape) ? builder.add('transpose', [output], { permutation }, layer) : output
+  return builder.add('reshape', [classesLast], { shape: rowsOfLogits(shape) }, layer)
+}
+
+/** Reshapes a value, unless it already has the shape. */
+export function inShape(value: Value, shape: Shape): Value {
+  return sameShape(value.shape, shape) ? value : value.builder.add('reshape', [value], { shape })
 }
 
 /** The number of loss terms per sample: the rows of logits for cross-entropy, otherwise 1. */
@@ -48,15 +68,13 @@ export function positionsPerSample(loss: LossName, output: Shape): number {
 export function targetType(model: string, loss: LossName, output: Shape): TensorType {
   if (loss === 'mean-squared-error') return { shape: output, dtype: 'float32' }
   if (loss === 'binary-cross-entropy') {
-    if (output[0] === 'batch' && elementsPerSample(output) === 1) return { shape: ['batch'], dtype: 'float32' }
-    throw new ShapeError(
-      `${model}: binary-cross-entropy takes one logit per sample — expected [batch] or [batch, 1], got ${formatShape(output)}`,
-    )
+    const outputs = elementsPerSample(output)
+    return { shape: outputs === 1 ? ['batch'] : ['batch', outputs], dtype: 'float32' }
   }
   const logits = rowsOfLogits(output)
   if (logits.length !== 2 || !isBatchDim(logits[0])) {
     throw new ShapeError(
-      `${model}: cross-entropy takes rows of logits — expected [batch, classes], [batch, positions, classes] or [batch*positions, classes], got ${formatShape(output)}`,
+      `${model}: cross-entropy takes rows of logits — expected [batch, classes], [batch, positions, classes], [batch*positions, classes] or [batch, classes, height, width], got ${formatShape(output)}`,
     )
   }
   const positions = perSample(logits[0])
@@ -80,7 +98,7 @@ export function addLoss(builder: GraphBuilder, loss: LossName, inputs: LossInput
       return builder.add('softmaxCrossEntropy', [output, target, weight, divisor], {})
     }
     case 'binary-cross-entropy':
-      return builder.add('binaryCrossEntropy', [asRows(builder, output), inputs.target, inputs.weight, divisor], {})
+      return binaryCrossEntropy(builder, inputs)
     case 'mean-squared-error':
       return meanSquaredError(builder, inputs)
   }
@@ -100,8 +118,11 @@ export function positionRows(builder: GraphBuilder, { output, target, weight }: 
   }
 }
 
-function asRows(builder: GraphBuilder, output: Value): Value {
-  return output.shape.length === 1 ? output : builder.add('reshape', [output], { shape: ['batch'] })
+function binaryCrossEntropy(builder: GraphBuilder, inputs: LossInputs): Value {
+  const outputs = elementsPerSample(inputs.output.shape)
+  const { output, target, weight } = positionRows(builder, { ...inputs, output: inShape(inputs.output, [timesBatch(outputs)]) })
+  const share = outputs === 1 ? weight : builder.add('scale', [weight], { factor: 1 / outputs })
+  return builder.add('binaryCrossEntropy', [output, target, share, inputs.divisor], {})
 }
 
 function meanSquaredError(builder: GraphBuilder, { output, target, weight, divisor }: LossInputs): Value {

@@ -71,7 +71,7 @@ export class Predictor implements AsyncDisposable {
   readonly #parameters: Readonly<Record<string, NumericArray>>
   readonly #output: F32
   readonly #batchSize: number
-  /** The valid ids of each int32 input. */
+  /** The valid ids of each input. */
   readonly #ranges: ReadonlyMap<string, TokenRanges>
   readonly #form: RowForm
   /** Shape of the prediction for one row. */
@@ -93,7 +93,7 @@ export class Predictor implements AsyncDisposable {
     const [rows, ...rest] = outputNamed(graph, 'output').shape
     const positions = rows === undefined ? 1 : elementsPerSample([rows])
     this.shape = [...(positions === 1 ? [] : [positions]), ...rest.map(Number)]
-    const numbers = graph.inputs.filter(({ name, dtype }) => dtype === 'int32' && name in this.#inputs)
+    const numbers = graph.inputs.filter(({ name }) => name in this.#inputs)
     this.#ranges = new Map(numbers.map(({ name }) => [name, tokenRanges(graph, name)]))
   }
 

@@ -11,17 +11,27 @@ export interface TokenRange {
   readonly rows: number
 }
 
-/** For each element of a row, the smallest table that it indexes, or undefined if none is known. */
-export type TokenRanges = readonly (TokenRange | undefined)[]
+/**
+ * For each element of a row, the smallest table that it indexes, or undefined if none is known. The other elements of a float32 input are
+ * any `number`, or integers that must be `exact` in float32.
+ */
+export type TokenRanges = readonly (TokenRange | 'number' | 'exact' | undefined)[]
+
+/** From here on, float32 cannot tell an integer from the next one. */
+const exactLimit = 2 ** 24
 
 /**
- * Finds the valid ids of an int32 input. It follows the elements through slices, reshapes and transposes to the embedding tables that they
- * index. Elements that pass through other operators get no range.
+ * Finds the valid ids of an input. It follows the elements through slices, reshapes and transposes to the embedding tables that they
+ * index. Elements that pass through other operators get no range. The result is empty for a float32 input without joined ids.
  */
 export function tokenRanges(graph: Graph, input: string): TokenRanges {
+  const isFloat = graph.inputs.some(({ name, dtype }) => name === input && dtype === 'float32')
+  const parts = new Map(graph.nodes.filter(({ inputs }) => inputs[0] === input).map(({ id, layer }) => [id, layer]))
+  const isJoinedId = ({ op, inputs, layer }: Node): boolean => op === 'toInt' && layer !== undefined && parts.get(inputs[0]!) === layer
+  if (isFloat && !graph.nodes.some(isJoinedId)) return []
   const shapes = new Map<string, Shape>(graph.inputs.map(({ name, shape }) => [name, shape]))
   const width = elementsPerSample(shapes.get(input) ?? [])
-  const ranges = new Array<TokenRange | undefined>(width).fill(undefined)
+  const ranges = new Array<TokenRanges[number]>(width).fill(isFloat ? 'number' : undefined)
   /** For each value, the elements of an input row that it contains. */
   const places = new Map<string, readonly number[]>([[input, upTo(width)]])
   for (const node of graph.nodes) {
@@ -29,10 +39,14 @@ export function tokenRanges(graph: Graph, input: string): TokenRanges {
     const [first = '', second = ''] = node.inputs
     if (node.op === 'embedding') {
       const range = { table: tableName(first, node), rows: Number(shapes.get(first)?.[0]) }
-      for (const place of places.get(second) ?? []) if (range.rows < (ranges[place]?.rows ?? Infinity)) ranges[place] = range
+      for (const place of places.get(second) ?? []) if (range.rows < limitOf(ranges[place])) ranges[place] = range
       continue
     }
     const elements = places.get(first)
+    if (elements && isJoinedId(node)) {
+      for (const place of elements) ranges[place] = 'exact'
+      places.set(node.id, elements)
+    }
     const moved = elements && movedBy(node, elements, shapes.get(first) ?? [])
     if (moved !== undefined) places.set(node.id, moved)
   }
@@ -46,14 +60,25 @@ export function tokenRanges(graph: Graph, input: string): TokenRanges {
  * @throws {DataError} DATA with the row, column, value and range of the first invalid id
  */
 export function requireTokens(values: ArrayLike<number>, ranges: TokenRanges, what: string, firstRow = 0): void {
+  if (ranges.length === 0) return
   for (let i = 0; i < values.length; i++) {
     const value = values[i] as number
     const range = ranges[i % ranges.length]
-    if (Number.isInteger(value) && (range === undefined || (value >= 0 && value < range.rows))) continue
+    if (range === 'number') continue
+    if (Number.isInteger(value) && Math.abs(value) < limitOf(range) && (value >= 0 || typeof range !== 'object')) continue
     const [row, column] = [firstRow + Math.floor(i / ranges.length), i % ranges.length]
-    const expected = range === undefined ? 'integers' : `integers from 0 to ${range.rows - 1} (rows of ${range.table})`
-    throw new DataError(`${what} — expected ${expected}, got ${value} in row ${row}, column ${column}`, { row, column, value })
+    throw new DataError(`${what} — expected ${rangeText(range)}, got ${value} in row ${row}, column ${column}`, { row, column, value })
   }
+}
+
+function limitOf(range: TokenRanges[number]): number {
+  if (typeof range === 'object') return range.rows
+  return range === 'exact' ? exactLimit : Infinity
+}
+
+function rangeText(range: TokenRanges[number]): string {
+  if (typeof range === 'object') return `integers from 0 to ${range.rows - 1} (rows of ${range.table})`
+  return range === 'exact' ? `integers below ${exactLimit} (they share a float32 row with other numbers)` : 'integers'
 }
 
 function tableName(value: string, { layer }: Node): string {

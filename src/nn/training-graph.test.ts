@@ -108,10 +108,39 @@ describe('trainingGraph', () => {
     expect(share).not.toEqual(score)
   })
 
+  test('reads the channels of an image as the classes of its pixels', () => {
+    const graphOf = (last: (x: nn.Tensor) => nn.Tensor) =>
+      nn.trainingGraph(
+        nn.model('pixels', { x: [1, 2, 2] }, ({ x }) => last(nn.conv2d(x, 3, 1, { name: 'a' }))),
+        'cross-entropy',
+      )
+    const classesLast = (x: nn.Tensor) => nn.transpose(x, [0, 2, 3, 1])
+    const given = { target: [0, 2, -1, 1, 1, 1, 0, 2] }
+    const expected = run(
+      graphOf((x) => nn.reshape(classesLast(x), [4, 3])),
+      2,
+      given,
+    )
+    expect(
+      run(
+        graphOf((x) => x),
+        2,
+        given,
+      ),
+    ).toEqual(expected)
+    expect(
+      run(
+        graphOf((x) => nn.transpose(nn.softmax(classesLast(x)), [0, 3, 1, 2])),
+        2,
+        given,
+      ),
+    ).toEqual(expected)
+  })
+
   test('rejects a loss that does not fit the output', () => {
-    expect(() => nn.trainingGraph(dropped, 'binary-cross-entropy')).toThrow(/takes one logit per sample/)
     const images = nn.model('images', { x: [1, 4, 4] }, ({ x }) => nn.conv2d(x, 2, 3))
-    expect(() => nn.trainingGraph(images, 'cross-entropy')).toThrow(ShapeError)
+    const single = nn.model('single', { x: [5] }, ({ x }) => nn.mean(nn.dense(x, 3), [1]))
+    expect(() => nn.trainingGraph(single, 'cross-entropy')).toThrow(ShapeError)
     expect(nn.trainingGraph(images, 'mean-squared-error').outputs).toHaveLength(3)
   })
 })

@@ -8,7 +8,7 @@ import { gradientPrefix, type Graph, type GraphOutput, outputNamed, parameterPre
 import { fuseAttention } from './graph/transforms/fuse-attention.ts'
 import { addStatisticSteps } from './batch-norm-form.ts'
 import { inferenceForm, trainingForm } from './forms.ts'
-import { addLoss, type LossName, rowsOfLogits, targetType } from './losses.ts'
+import { addLoss, asLogits, hasClassesFirst, type LossName, targetType } from './losses.ts'
 import { defaultMetric, type MetricName, metricOf } from './metrics.ts'
 import type { Model } from './model.ts'
 
@@ -67,19 +67,22 @@ export function inferenceGraph(model: Model): Graph {
 
 function lossInputs(builder: GraphBuilder, forward: Graph, name: string, loss: LossName): Record<'output' | 'target' | 'weight', Value> {
   const scores = scoresOf(builder, builder.value(outputNamed(forward, 'output').value), loss)
-  const isSequence = loss === 'cross-entropy' && rowsOfLogits(scores.shape).length < scores.shape.length
-  const output = isSequence
-    ? builder.add('reshape', [scores], { shape: rowsOfLogits(scores.shape) }, builder.node(scores.id)?.layer)
-    : scores
+  const output = loss === 'cross-entropy' ? asLogits(scores) : scores
   const { shape, dtype } = targetType(name, loss, output.shape)
   return { output, target: builder.input('target', shape, dtype), weight: builder.input('weight', ['batch'], 'float32') }
 }
 
 /** Skips a final softmax or sigmoid, because the loss applies it itself. Imported networks often end with one. */
 function scoresOf(builder: GraphBuilder, output: Value, loss: LossName): Value {
-  const applied = { 'cross-entropy': 'softmax', 'binary-cross-entropy': 'sigmoid', 'mean-squared-error': undefined }[loss]
   const node = builder.node(output.id)
-  return node !== undefined && node.op === applied ? builder.value(node.inputs[0] as string) : output
+  if (loss === 'cross-entropy' && hasClassesFirst(output.shape) && node?.op === 'transpose') {
+    // A softmax over the channels is one over the last dimension, between two transposes.
+    const inner = builder.node(node.inputs[0]!)
+    const isOfChannels = inner?.op === 'softmax' && node.attrs.permutation[1] === output.shape.length - 1
+    return isOfChannels ? builder.add('transpose', [builder.value(inner.inputs[0]!)], node.attrs, node.layer) : output
+  }
+  const isApplied = loss === 'cross-entropy' ? node?.op === 'softmax' : loss === 'binary-cross-entropy' && node?.op === 'sigmoid'
+  return isApplied ? builder.value(node!.inputs[0]!) : output
 }
 
 /** The outputs for carried states. */

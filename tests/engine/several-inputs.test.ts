@@ -33,3 +33,18 @@ it.each([
   expect(labels).toEqual(['yes'])
   expect((await loadModel(out).predict(rows)).probabilities).toEqual(probabilities)
 })
+
+it('one row feeds numbers and ids, and its ids are checked', async () => {
+  const model = nn.model('mixed', { price: [1], item: { shape: [1], dtype: 'int32' } }, ({ price, item }) =>
+    nn.dense(nn.concat([price, nn.flatten(nn.embedding(item, 3, 2, { name: 'items' }))], 1), 1),
+  )
+  const trainOn = (id: number, scale = 1) => {
+    const rows = data.fromArrays({ features: [0.5, 0, 0.5, id], target: [1, -1], normalize: { scale, shift: 0 } })
+    return train({ model, data: rows, optimizer: optim.sgd({ learningRate: 0.1 }), until: { steps: 60 }, fabric: 'virtual' })
+  }
+  await using trained = (await trainOn(2)).model
+  expect((await trained.predict({ price: [0.5], item: [2] })).values[0]).toBeCloseTo(-1, 2)
+  await expect(trained.predict({ price: [0.5], item: [3] })).rejects.toThrow('integers from 0 to 2 (rows of items.weight), got 3')
+  await expect(trainOn(1.5)).rejects.toThrow('got 1.5 in row 1, column 1')
+  await expect(trainOn(2, 0.5)).rejects.toThrow('would be scaled')
+})

@@ -7,7 +7,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { flatten, isListOfRows, isWhole, narrowed, type Numbers, storedNumbers } from '../numbers.ts'
 import { scaleAndShift } from '../readers/reader.ts'
 import { warnOfTargetOptions, warnOfUnused } from '../readers/unused-options.ts'
-import { unlabelled } from '../rows/unlabelled.ts'
+import { ignoredTarget, unlabelled } from '../rows/unlabelled.ts'
 
 type Targets = Numbers | readonly (string | null)[]
 
@@ -26,7 +26,7 @@ export interface ArraysOptions {
   readonly rowShape?: readonly number[]
   /**
    * One value per row, `targetWidth` values per row, or one list per row. Integer arrays and texts are classes, and other numbers are
-   * regression values. If a row has several classes, −1 is ignored.
+   * regression values. If a row has several classes, −1 and −100 are ignored.
    */
   readonly target?: Targets | readonly Numbers[]
   /** Number of target values per row (default: 1). */
@@ -132,7 +132,7 @@ function targetOf(options: ArraysOptions, target: Targets, rows: number, name: s
   if (!areClasses) return { target: valuesOf(target as Numbers, shape, name) }
   const found = isText
     ? textClasses(target as readonly (string | null)[], classes, name, keeps)
-    : numberClasses(target as ArrayLike<number>, classes, name, keeps || targetWidth > 1 ? unlabelled : 0)
+    : numberClasses(target as ArrayLike<number>, classes, name, keeps || targetWidth > 1 ? unlabelled : 0, targetWidth > 1)
   return { target: { dtype: 'int32', shape, values: found.values }, classes: found.classes }
 }
 
@@ -163,10 +163,17 @@ function textClasses(target: readonly (string | null)[], given: ArraysOptions['c
   return { values, classes }
 }
 
-function numberClasses(target: ArrayLike<number>, given: ArraysOptions['classes'], name: string, least: number): Classes {
+function numberClasses(
+  target: ArrayLike<number>,
+  given: ArraysOptions['classes'],
+  name: string,
+  least: number,
+  hasPositions: boolean,
+): Classes {
   let largest = -1
   for (let row = 0; row < target.length; row++) {
     const label = target[row]
+    if (label === ignoredTarget && hasPositions) continue
     if (!Number.isInteger(label) || label < least || (given && label >= given.length)) {
       const expected = given ? `an integer from ${least} to ${given.length - 1}` : `an integer of at least ${least}`
       throw notAClass(row, name, expected, label, 'correct the target, or give the classes as text')

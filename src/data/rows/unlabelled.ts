@@ -51,3 +51,6 @@ export function requireLabels(who: string, data: Dataset): void {
   const mend = 'select the others with data.labelledRows, or use SelfTrainingClassifier or LabelSpreading'
   throw new DataError(faultText(`${who}: ${data.name} has unlabelled rows`, 'a label in every row', got, mend))
 }
+
+/** The target that PyTorch's cross-entropy ignores. Training reads it as {@link unlabelled}, and leaves it out of every mean. */
+export const ignoredTarget = -100

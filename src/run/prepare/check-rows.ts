@@ -3,11 +3,12 @@ import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { elementCount, elementsPerSample, outputNamed } from '../../nn/graph/graph.ts'
-import { type LossName, targetType } from '../../nn/losses.ts'
+import { type LossName, rowsOfLogits, targetType } from '../../nn/losses.ts'
 import { type InputSpec, inputType, type Model } from '../../nn/model.ts'
 import { requireTokens, tokenRanges } from '../../nn/token-range.ts'
 import { factsOf, hasRecipe } from '../../data/facts/tensor-facts.ts'
 import type { SplitFacts } from '../../data/facts/split-facts.ts'
+import { ignoredTarget } from '../../data/rows/unlabelled.ts'
 
 /** The datasets that have been scanned, with the limits that they were checked against. */
 const known = new WeakMap<Dataset, string>()
@@ -20,12 +21,16 @@ const known = new WeakMap<Dataset, string>()
 export function checkRows(model: Model, data: Dataset, loss: LossName): void {
   checkShapes(model, data, loss)
   const [name, input] = Object.entries(model.inputs)[0] as [string, InputSpec]
-  const isTokens = inputType(input).dtype === 'int32'
-  const ranges = isTokens ? tokenRanges(model.graph, name) : []
-  const classes = outputNamed(model.graph, 'output').shape.at(-1)
+  const ranges = tokenRanges(model.graph, name)
+  const { scale, shift } = data.normalize
+  if (ranges.length > 0 && inputType(input).dtype === 'float32' && (scale !== 1 || shift !== 0))
+    throw new ConfigError(
+      `${model.name}: the ids in ${data.name} would be scaled with its numbers — expected no normalize (scale the numbers beforehand)`,
+    )
+  const classes = rowsOfLogits(outputNamed(model.graph, 'output').shape).at(-1)
   const key = JSON.stringify([ranges, loss, classes])
   if (known.get(data) === key) return
-  for (const { first, block } of isTokens ? tensorBlocks(data.features) : [])
+  for (const { first, block } of ranges.length > 0 ? tensorBlocks(data.features) : [])
     requireTokens(block.values, ranges, `data: ${data.name} cannot be read by ${model.name}`, first)
   if (loss === 'cross-entropy' && typeof classes === 'number')
     checkTargets(model, data, -1, classes - 1, `0 to ${classes - 1}, or −1 for a target to ignore`)
@@ -38,7 +43,7 @@ function checkTargets({ name }: Model, { name: set, target }: Dataset, least: nu
   if (target?.dtype === 'int32' && hasRecipe(target) && factsOf(target).every(isWithin)) return
   for (const { first, block } of target ? tensorBlocks(target) : []) {
     const { values } = block
-    const wrong = values.findIndex((value) => !(value >= least && value <= most))
+    const wrong = values.findIndex((value) => !(value >= least && value <= most) && !(least < 0 && value === ignoredTarget))
     if (wrong < 0) continue
     const row = first + Math.floor(wrong / rowLength(block))
     throw new DataError(
@@ -60,7 +65,7 @@ function checkShapes(model: Model, data: Dataset, loss: LossName): void {
       `${model.name}: input ${name} takes [${shape.join(', ')}] = ${expected} elements per row — ${data.name} has [${data.features.shape.slice(1).join(', ')}] = ${got}`,
     )
   }
-  if (dtype === 'float32' && data.vocabulary) {
+  if (dtype === 'float32' && data.vocabulary && tokenRanges(model.graph, name).length === 0) {
     throw new ConfigError(`${model.name}: input ${name} takes numbers — ${data.name} has tokens (begin with nn.embedding)`)
   }
   if (loss === 'cross-entropy' && data.target?.dtype !== 'int32') {
@@ -75,7 +80,7 @@ function checkShapes(model: Model, data: Dataset, loss: LossName): void {
     const hint = given === 1 && data.target?.dtype !== 'int32' ? ` (task: 'classification' reads its numbers as classes)` : ''
     throw new ConfigError(`${model.name}: ${loss} needs ${target} target values per row — ${data.name} has ${given}${hint}`)
   }
-  const outputs = output.at(-1)
+  const outputs = rowsOfLogits(output).at(-1)
   if (loss === 'cross-entropy' && data.classes && typeof outputs === 'number' && outputs < data.classes.length) {
     throw new ConfigError(
       `${model.name}: has ${outputs} outputs per row — ${data.name} has ${data.classes.length} classes (make the last layer wider)`,
