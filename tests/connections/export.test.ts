@@ -25,7 +25,7 @@ const folderOf = (base: string): string => (base.endsWith('roberta') ? join(home
 
 /** Saves a model whose trained parameters have all changed. */
 async function changed(name: string, change: (model: TrainedModel) => TrainedModel, base: string): Promise<string> {
-  const { model, values, table } = change(await loadPretrained(folderOf(base)))
+  const { model, values, table } = change(await loadPretrained(folderOf(base), /llama|qwen|mistral/.test(base) ? { maxTokens: 32 } : {}))
   const moved = model.parameters.map(({ name: key, update = 'optimizer' }) => [
     key,
     values[key]!.map((value, at) => value + (update === 'optimizer' ? 0.05 * Math.sin(at * at + key.length) : 0)),
@@ -54,7 +54,7 @@ const cases = [...classifiers, 'gpt2', 'bert embedding']
   .flatMap((kind) => ['whole', 'merged', 'adapter'].map((how) => `${kind} ${how}`))
   .filter((name) => !/^(vit|dino).* adapter/.test(name))
   .concat(['bert-classifier', 'distilbert', 'roberta', 'resnet'].map((kind) => `${kind} same-head adapter`))
-  .concat('distilbert pooler adapter')
+  .concat('distilbert pooler adapter', 'llama whole', 'llama adapter', 'qwen2 adapter', 'qwen3 merged', 'mistral whole')
 
 describe.skipIf(!python)('Python computes the same', () => {
   const ours: Record<string, number[]> = {}
@@ -63,7 +63,7 @@ describe.skipIf(!python)('Python computes the same', () => {
     const folders = []
     for (const name of cases) {
       const base = name.split(' ')[0]!
-      const headed = (model: TrainedModel) => (/gpt2|embedding|same-head/.test(name) ? model : model.replaceHead(5))
+      const headed = (model: TrainedModel) => (/gpt2|llama|qwen|mistral|embedding|same-head/.test(name) ? model : model.replaceHead(5))
       // Rank 9 is reduced in the narrow layers of the tiny models.
       const adapters = { rank: 9, ...(name.includes('pooler') && { layers: 'pooler' }) }
       const file = await changed(name, (model) => (name.endsWith('whole') ? headed(model) : headed(model).adapt(adapters)), base)

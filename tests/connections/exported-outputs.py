@@ -27,10 +27,10 @@ def outputs_of(model, folder):
     if model.main_input_name == "pixel_values":
         return model(**AutoImageProcessor.from_pretrained(folder)(Image.open(job["picture"]), return_tensors="pt")).logits.flatten().tolist()
     tokenizer = AutoTokenizer.from_pretrained(folder)
-    if model.config.model_type == "gpt2":
+    if model.can_generate():
         text = job["texts"][0]
         assert tokenizer(text).input_ids == Tokenizer.from_file(f"{folder}/tokenizer.json").encode(text).ids
-        return model(torch.arange(model.config.n_positions)[None]).logits.flatten().tolist()
+        return model(torch.arange(32)[None]).logits.flatten().tolist()
     logits = [model(**tokenizer(text, truncation=True, return_tensors="pt")).logits for text in job["texts"]]
     return torch.cat([each.flatten() for each in logits]).tolist()
 

@@ -85,6 +85,14 @@ const arrangeCases: readonly Case[] = [
 ]
 
 const normCases: readonly Case[] = [
+  use('rmsNorm', { epsilon: 0.01 }, [['batch', 3, 20]]),
+  use('rmsNormGradient', { epsilon: 0.01 }, [
+    ['batch', 3, 20],
+    ['batch', 3, 20],
+  ]),
+  use('rotary', { frequencies: [1, 0.1, 0.01] }, [['batch', 2, 5, 6]]),
+  use('causalMask', { window: 9, bias: -3 }, [['batch', 2, 5, 5]]),
+  use('causalMask', { window: 2, bias: -3 }, [['batch', 5, 5]]),
   use('layerNorm', { epsilon: 1e-5 }, [['batch', 8], [8], [8]]),
   use('layerNorm', { epsilon: 1e-5 }, [['batch', 3, 8], [8], [8]], [5, 7]),
   use('layerNormGradient', { epsilon: 1e-5 }, [['batch', 3, 8], [8], ['batch', 3, 8]]),

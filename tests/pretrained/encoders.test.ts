@@ -75,7 +75,7 @@ describe('an encoder', () => {
 describe('one line explains', () => {
   const write = (file: string, text: string) => (dir: string) => writeFileSync(join(dir, file), text)
   const cases: [string, object, ((dir: string) => void) | undefined, RegExp][] = [
-    ['another architecture', { model_type: 'llama' }, undefined, /architecture is not supported .* got llama \(export the model to ONNX/],
+    ['another architecture', { model_type: 'mamba' }, undefined, /architecture is not supported .* got mamba \(export the model to ONNX/],
     ['a name of Object', { model_type: 'constructor' }, undefined, /architecture is not supported/],
     ['another activation', { hidden_act: 'swish' }, undefined, /hidden_act cannot be used .* ONNX/],
     ['a size that is text', { hidden_size: 'big' }, undefined, /hidden_size cannot be used/],

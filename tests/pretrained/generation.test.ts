@@ -6,6 +6,7 @@ import { loadModel, TrainedModel } from '../../src/nn/inference/trained-model.ts
 import { hasHubModel } from '../hub.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { largestDifference } from './largest-difference.ts'
 import { changedGpt2, expected, tinyGpt2 } from './tiny-gpt2.ts'
 
 const tiny = await loadPretrained(tinyGpt2)
@@ -110,8 +111,13 @@ describe('generation', () => {
     const diverged = new TrainedModel(tiny.model, { ...tiny.values, 'norm.bias': new Float32Array(16).fill(Number.NaN) }, tiny.table)
     await expect(diverged.predict(['x'])).rejects.toThrow('cannot choose a token — expected finite scores')
     await expect(tiny.replaceHead(2).predict(['x'], greedy)).rejects.toThrow(/tokens/)
-    const narrow = await loadPretrained(changedGpt2(join(folder, 'narrow'), { n_head: 4 }))
-    await expect(narrow.predict(['x'])).rejects.toThrow('expected heads whose width is a multiple of 8, got 4')
+  })
+
+  it('generates with heads whose width is no multiple of 8', async () => {
+    await using narrow = await loadPretrained(changedGpt2(join(folder, 'narrow'), { n_head: 4 }), { maxTokens: 3 })
+    const vocabulary = narrow.table.text!.end! + 1
+    const whole = (await narrow.predict(Int32Array.of(5, 6, 7))).values.slice(-vocabulary)
+    expect(largestDifference(firstLogits(narrow, vocabulary, [[5, 6, 7]])[0]!, whole)).toBeLessThan(1e-4)
   })
 
   it('continues prompts with distilgpt2 as transformers does', { ...slow, timeout: 300_000 }, async ({ skip }) => {

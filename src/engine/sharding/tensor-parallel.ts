@@ -5,6 +5,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import type { AllReduceAlgorithm } from '../../fabric/communicator.ts'
 import { GraphBuilder, type Value } from '../../nn/graph/builder.ts'
+import { dependents } from '../../nn/graph/grad.ts'
 import { gradientPrefix, type Node, parameterPrefix, type Shape, type TensorType, valueTypes } from '../../nn/graph/graph.ts'
 import { atExchanges, type Exchange } from '../../nn/graph/transforms/exchanges.ts'
 import { joinParts } from '../../nn/graph/transforms/join-parts.ts'
@@ -128,6 +129,8 @@ function partOf(
     graph.nodes.flatMap(({ id, op, inputs: [x], shape }) => (op === 'reshape' ? [[id, `${x} ${shape.join()}`]] : [])),
   )
   const types = valueTypes(graph)
+  const roots = parameters.flatMap((spec) => (spec.update === 'nothing' ? [] : parameterPrefix + spec.name))
+  const trained = dependents(graph.nodes, new Set(roots))
   const attrsOf = (node: Node): object => {
     if (node.op === 'reshape') return { shape: part(node.attrs.shape, values.get(node.id)) }
     return node.op === 'conv' && values.has(node.id) ? { ...node.attrs, groups: node.attrs.groups / ranks } : node.attrs
@@ -165,7 +168,12 @@ function partOf(
       const share = add('scale', [add('gatherRows', [x])], { factor: 1 / ranks })
       made.set(node.id, add('add', [add('sumOfRanks', [share]), weight]))
     } else {
-      made.set(node.id, add(node.op, operands, attrsOf(node)))
+      // Each rank has only a term of the gradient of a whole operand, such as a gain that all heads share. A collective cannot write an
+      // output, so the sum passes through a reshape.
+      const isShared = (id: string): boolean => values.has(node.id) && trained.has(id) && !values.has(id) && !cut.has(id)
+      const share = (value: Value): Value => add('sharedByRanks', [add('reshape', [value], { shape: value.shape })])
+      const read = operands.map((value, at) => (isShared(node.inputs[at]!) ? share(value) : value))
+      made.set(node.id, add(node.op, read, attrsOf(node)))
     }
   }
   for (const output of graph.outputs) builder.output(output.name, made.get(output.value) as Value)

@@ -2,6 +2,7 @@ import { withListeners } from '../../base/callbacks.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
+import { warn } from '../../base/warn.ts'
 import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
 import { TrainedModel } from './trained-model.ts'
 
@@ -33,8 +34,9 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   requireOptions('loadPretrained', options, pretrainedOptions)
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
-  const { model, values, table } = await withListeners(options, (watched) => readPretrained(from, watched))
+  const { model, values, table, warning } = await withListeners(options, (watched) => readPretrained(from, watched))
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
+  if (warning !== undefined) warn(warning)
   const { maxTokens, textColumn: column } = options
   if (!table.text && (maxTokens ?? column) !== undefined)
     throw new ConfigError(`loadPretrained: ${model.name} reads no texts — expected neither maxTokens nor textColumn (leave them out)`)

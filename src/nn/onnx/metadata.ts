@@ -48,6 +48,10 @@ export interface TextJSON {
   readonly padding: number
   /** Set if the model continues texts: the token that ends a text. It also stands for an empty prompt. */
   readonly end?: number
+  /** All tokens that end a text, if there are several. */
+  readonly ends?: readonly number[]
+  /** The most tokens of a generated text with its prompt, if the model has no table of positions. */
+  readonly positions?: number
   /** The text that is put before every text, such as `query: `. */
   readonly prompt?: string
   /** Whether a long text loses its start instead of its end. */

@@ -8,6 +8,7 @@ import type { Built, InputOptions } from './architectures/architecture.ts'
 import type { Origin } from '../onnx/metadata.ts'
 import { architectures } from './architectures/table.ts'
 import { fromOnnx } from './from-onnx.ts'
+import { headWarning } from './head-warning.ts'
 import { type ModelFolder, openModelFolder } from './hub/model-folder.ts'
 import { legacyFolder } from './legacy-folder.ts'
 import { readSettings, type Settings, useOnnx } from './settings.ts'
@@ -29,6 +30,8 @@ export interface PretrainedFiles extends Weighted {
   /** The `model_type` of `config.json`. */
   readonly type: string
   readonly names: Built['names']
+  /** Set if a head was left out. It does not concern callers that want only the body, such as an export. */
+  readonly warning: string | undefined
 }
 
 /**
@@ -70,7 +73,8 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
   const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
   if (weights) warnOfOwnClass(config, built)
   warnOfUnusedSettings(folder)
-  return { model: built.model, values, table: { ...built.table, origin }, folder, config, type, names: built.names }
+  const warning = weights && !config.ownClass() ? headWarning(origin.name, weights, built) : undefined
+  return { model: built.model, values, table: { ...built.table, origin }, folder, config, type, names: built.names, warning }
 }
 
 /** The files do not show what another class computes. */

@@ -11,7 +11,7 @@ export const useOnnx = 'export the model to ONNX, and read that file with tutti 
 
 /** The classes of transformers for the supported architectures. */
 const usualClasses = new RegExp(
-  '^(Bert|DistilBert|(XLM)?Roberta|MPNet|GPT2|ResNet|ViT|Dinov2)(Model|LMHeadModel|DoubleHeadsModel|Backbone|For(' +
+  '^(Bert|DistilBert|(XLM)?Roberta|MPNet|GPT2|Llama|Mistral|Qwen[23]|ResNet|ViT|Dinov2)(Model|LMHeadModel|DoubleHeadsModel|Backbone|For(' +
     '(Sequence|Token|Image)Classification|(Masked|Causal)LM|MaskedImageModeling|PreTraining|QuestionAnswering|MultipleChoice|NextSentencePrediction))$',
 )
 

@@ -10,6 +10,7 @@ export const withoutEffect: Readonly<Record<string, RegExp>> = {
     // These describe the file, or how Python runs it.
     '_* transformers_version transformers.js_config dtype torch_dtype use_bfloat16 torchscript use_cache return_dict output_*',
     'gradient_checkpointing chunk_size_feed_forward reorder_and_upcast_attn attn_implementation finetuning_task task_specific_params',
+    'is_llama_config pretraining_tp use_mrope unsloth_*',
     // These apply only to training.
     'initializer_range layerscale_value sinusoidal_pos_embds attention_probs_dropout_prob attention_dropout attn_pdrop drop_path_rate',
     'classifier_dropout seq_classif_dropout',

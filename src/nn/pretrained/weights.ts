@@ -71,6 +71,11 @@ export class Weights implements Disposable {
     await Promise.all(this.#reading)
   }
 
+  /** The names of all tensors. */
+  get names(): readonly string[] {
+    return [...this.#places.keys()]
+  }
+
   /** The shape of a tensor. Undefined if there is none with this name. */
   shapeOf(name: string): readonly number[] | undefined {
     return this.#places.get(name)?.shape

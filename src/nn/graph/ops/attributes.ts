@@ -91,6 +91,10 @@ export interface OpAttributes {
   readonly batchMatmul: { readonly transposeA: boolean; readonly transposeB: boolean; readonly factor: number }
   readonly attention: { readonly causal: boolean }
   readonly attentionGradient: { readonly causal: boolean }
+  readonly causalMask: { readonly window: number; readonly bias: number }
+  readonly rotary: { readonly frequencies: readonly number[] }
+  readonly rmsNorm: { readonly epsilon: number }
+  readonly rmsNormGradient: { readonly epsilon: number }
   readonly reduceMean: { readonly dims: readonly number[] }
   readonly reduceMax: { readonly dims: readonly number[] }
   readonly reduceMaxGradient: { readonly dims: readonly number[] }

@@ -15,6 +15,7 @@ import {
   batchStatistics,
   runningStatisticStep,
 } from './batch-norm.ts'
+import { causalMask } from './causal-mask.ts'
 import { classCounts } from './class-counts.ts'
 import { correctCount, logSoftmax, softmax, softmaxCrossEntropy, softmaxCrossEntropyGradient, softmaxGradient } from './classification.ts'
 import { constant, equals, toFloat, toInt } from './constant.ts'
@@ -31,6 +32,8 @@ import { modulo, neighbourSum } from './neighbour-sum.ts'
 import { maxPool, maxPoolGradient } from './max-pool.ts'
 import { concat, pad, slice } from './pieces.ts'
 import { reduceMax, reduceMaxGradient, reduceMean } from './reduce.ts'
+import { rmsNorm, rmsNormGradient } from './rms-norm.ts'
+import { rotary } from './rotary.ts'
 import type { OpRule } from './rule.ts'
 import { gelu, geluGradient, geluTanh, geluTanhGradient, leakyRelu, leakyReluGradient, silu, siluGradient } from './smooth-activations.ts'
 import { abs, absGradient, clip, clipGradient, erf, exp, log, reciprocal, sqrt, square } from './unary.ts'
@@ -104,6 +107,10 @@ export const ops = {
   batchMatmul,
   attention,
   attentionGradient,
+  causalMask,
+  rotary,
+  rmsNorm,
+  rmsNormGradient,
   reduceMean,
   reduceMax,
   reduceMaxGradient,

@@ -24,6 +24,10 @@ function fused(mixed: NodeOf<'batchMatmul'>, nodes: Nodes, graph: Graph, newId: 
   const bias: Node[] = []
   let causal = false
   let scores = nodes.get(weights.inputs[0])
+  if (scores?.op === 'causalMask' && scores.attrs.window >= Number(scores.shape.at(-1))) {
+    causal = true
+    scores = nodes.get(scores.inputs[0])
+  }
   for (; scores?.op === 'add'; scores = nodes.get(scores.inputs[0])) {
     const [mask, shape] = [nodes.get(scores.inputs[1]), weights.shape.with(-2, 1)]
     if (isCausal(mask, nodes) && mask?.shape.every((length) => length === shape.at(-1))) causal = true

@@ -131,6 +131,8 @@ interface Carried {
 type Carries = (of: Carried) => number | undefined
 
 const sameDim: Carries = ({ dims }) => dims[0]
+const wholeRows: Carries = ({ node, dims }) => (dims[0] === node.shape.length - 1 ? undefined : dims[0])
+const wholeMatrices: Carries = ({ node, dims }) => ((dims[0] as number) < node.shape.length - 2 ? dims[0] : undefined)
 const channels: Carries = ({ dims }) => (dims[0] === 1 && dims.slice(1).every((dim) => dim === undefined) ? 1 : undefined)
 
 /** Operands are aligned at their last dimension. An operand that is not split must be broadcast along the split dimension. */
@@ -158,7 +160,7 @@ export const carries: Partial<Record<OpName, Carries>> = {
   ...{ avgPool: channels, maxPool: channels, batchNorm: channels },
   reshape: reshaped,
   transpose: ({ node, dims }) => (node.op === 'transpose' ? node.attrs.permutation.indexOf(dims[0] as number) : undefined),
-  softmax: ({ node, dims }) => (dims[0] === node.shape.length - 1 ? undefined : dims[0]),
+  ...{ softmax: wholeRows, rmsNorm: wholeRows, rotary: wholeMatrices, causalMask: wholeMatrices },
   upsample: sameDim,
   reduceMean: ({ node, dims: [dim] }) => {
     const reduced = node.op === 'reduceMean' ? node.attrs.dims : []

@@ -6,6 +6,7 @@ import { faultText } from '../../../base/text/fault-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { cached } from '../../cached.ts'
 import { elementCount, type Node, type NodeOf, outputNamed, parameterPrefix, valueTypes } from '../../graph/graph.ts'
+import { lowerRotation } from '../../graph/ops/rotary.ts'
 import type { Weighted } from '../../replace-head.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import type { OrtTensor } from '../../runtime/ort.ts'
@@ -41,6 +42,7 @@ export class DecoderGraph {
   readonly #nodes: ReadonlyMap<string, Node>
   readonly #types: ReturnType<typeof valueTypes>
   readonly #names = new Map<string, string>()
+  readonly #rotations = new Map<string, (x: string) => string>()
   readonly #tokens: string
   readonly #positions: string
 
@@ -86,6 +88,21 @@ export class DecoderGraph {
         return this.#nodes.has(node.inputs[0]!) ? input(0) : this.onnx.emit('Gather', [input(0), this.#positions])
       case 'add':
         return this.onnx.emit('Add', [input(0), input(1)])
+      case 'mul':
+        return this.onnx.emit('Mul', [input(0), input(1)])
+      // Only the heads of keys and values are repeated, and the attention operator does that itself.
+      case 'concat':
+        return input(0)
+      case 'rotary':
+        return this.#rotation(node.attrs.frequencies)(this.#byHead(node.inputs[0]!))
+      case 'rmsNorm': {
+        const width = Number(node.shape.at(-1))
+        const ones = this.onnx.constant(new Array<number>(width).fill(1), [width], 'float32')
+        const attributes = { epsilon: { float: node.attrs.epsilon } }
+        return this.onnx.emit('SimplifiedLayerNormalization', [this.#reshape(input(0), -1, width), ones], attributes)
+      }
+      case 'silu':
+        return this.onnx.emit('QuickGelu', [input(0)], { alpha: { float: 1 } }, microsoft)
       case 'scale':
         return this.onnx.emit('Mul', [input(0), this.onnx.constant([node.attrs.factor], [], 'float32')])
       case 'layerNorm':
@@ -103,7 +120,7 @@ export class DecoderGraph {
       case 'batchMatmul':
         return this.#attention(node)
       default:
-        throw this.#unsupported(node, 'the layers of GPT-2', node.op)
+        throw this.#unsupported(node, 'the layers of GPT-2 or Llama', node.op)
     }
   }
 
@@ -131,18 +148,45 @@ export class DecoderGraph {
     return parts.length === 1 ? parts[0]! : this.onnx.emit('Concat', parts, { axis: 1 })
   }
 
+  /** The number of different heads in a value of attention, `[batch, …, steps, width]`. */
+  #headsOf(id: string): number {
+    const { op, inputs } = this.#nodes.get(id)!
+    return elementCount(this.#shapeOf(op === 'concat' ? inputs[0]! : id).slice(1, -2))
+  }
+
+  /** A value of attention as `[tokens, heads, width]`. */
+  #byHead(id: string): string {
+    return this.#reshape(this.#valueOf(id), -1, this.#headsOf(id), this.#shapeOf(id).at(-1)!)
+  }
+
+  #rotation(frequencies: readonly number[]): (x: string) => string {
+    return cached(this.#rotations, frequencies.join(), () => {
+      const positions = this.#reshape(this.onnx.emit('Cast', [this.#positions], { to: 1 }), -1, 1, 1)
+      return lowerRotation(this.onnx, positions, frequencies)
+    })
+  }
+
+  /** Appends `more` zeros to each head of `[tokens, heads, width]`. A negative number removes elements. */
+  #padHeads(x: string, more: number): string {
+    return more === 0 ? x : this.onnx.emit('Pad', [x, this.onnx.constant([0, 0, 0, 0, 0, more], [6], 'int64')])
+  }
+
   /** @param mixed - The product of the attention weights and the values. Its masks are left out, because the operator is causal. */
   #attention(mixed: NodeOf<'batchMatmul'>): string {
     let scores = this.#nodes.get(mixed.inputs[0]!)!
-    while (scores.op !== 'batchMatmul') scores = this.#nodes.get(scores.inputs[0]!)!
-    const [, heads, , width] = mixed.shape as [unknown, number, number, number]
-    if (width % 8 !== 0) throw this.#unsupported(mixed, 'heads whose width is a multiple of 8', String(width))
+    let window = this.#capacity
+    for (; scores.op !== 'batchMatmul'; scores = this.#nodes.get(scores.inputs[0]!)!)
+      if (scores.op === 'causalMask') window = scores.attrs.window
+    const [heads, keyHeads] = [this.#headsOf(mixed.id), this.#headsOf(mixed.inputs[1]!)]
+    // The operator needs heads whose width is a multiple of 8.
+    const ownWidth = Number(mixed.shape.at(-1))
+    const width = 8 * Math.ceil(ownWidth / 8)
     const isStep = this.#phase === 'step'
     const sequences = [...scores.inputs, mixed.inputs[1]!].map((id) =>
-      this.#reshape(this.#valueOf(id), ...(isStep ? [-1, 1] : [1, -1]), heads * width),
+      this.#reshape(this.#padHeads(this.#byHead(id), width - ownWidth), ...(isStep ? [-1, 1] : [1, -1]), this.#headsOf(id) * width),
     )
     const caches = ['keys', 'values'].map((kind): Cache => {
-      const [input, output, shape] = [`${kind}${mixed.id}`, `more ${kind}${mixed.id}`, [heads, this.#capacity, width] as const]
+      const [input, output, shape] = [`${kind}${mixed.id}`, `more ${kind}${mixed.id}`, [keyHeads, this.#capacity, width] as const]
       this.onnx.input(input, ['batch', ...shape], 'float32')
       this.onnx.output(output, ['batch', ...shape], 'float32')
       return { input, output, shape }
@@ -152,10 +196,11 @@ export class DecoderGraph {
     const lengths = isStep
       ? [this.#positions, this.#integers(this.#capacity)]
       : [this.onnx.emit('Sub', ['length', this.#integers(1)]), 'length']
-    const attributes = { num_heads: heads, kv_num_heads: heads, scale: { float: scores.attrs.factor } }
+    const sliding = window < this.#capacity && { local_window_size: window }
+    const attributes = { num_heads: heads, kv_num_heads: keyHeads, scale: { float: scores.attrs.factor }, ...sliding }
     const [inputs, result] = [[...sequences, ...caches.map(({ input }) => input), ...lengths], `mixed${mixed.id}`]
     this.onnx.node('GroupQueryAttention', inputs, attributes, [result, ...caches.map(({ output }) => output)], microsoft)
-    return this.#reshape(result, -1, heads * width)
+    return this.#reshape(this.#padHeads(this.#reshape(result, -1, heads, width), ownWidth - width), -1, heads * ownWidth)
   }
 
   /** Declares an input for the elements of a parameter from `start` on. */

@@ -56,8 +56,9 @@ export async function generate(
       const { row, stream, made } = active[slot]!
       const token = sampleToken(decoder.logits(slot), temperature, topK, u(seed, 0, stream, made.length))
       if (token < 0) throw notFinite(source.model.name)
-      if (token !== end) made.push(token)
-      const isOver = token === end || made.length === tokens || prompts[row]!.length + made.length > capacity
+      const isEnd = token === end || text.ends?.includes(token) === true
+      if (!isEnd) made.push(token)
+      const isOver = isEnd || made.length === tokens || prompts[row]!.length + made.length > capacity
       if (isOver || onText) {
         const piece = wholeCharacters(tokenizer, made).slice(texts[row]!.length)
         texts[row] += piece
@@ -115,7 +116,7 @@ const charactersPerToken = 128
 /** Tokenises prompts. @throws {DataError} if one leaves no room for the new tokens {@link ConfigError} if the options leave none */
 async function readPrompts(model: Model, text: TextJSON, texts: readonly string[], options: GenerationOptions): Promise<Prompts> {
   // A model can use all of its positions, even if it was fine-tuned on shorter texts.
-  const positions = model.parameters.find(({ name }) => name === 'embeddings.positions.weight')!.shape[0]!
+  const positions = text.positions ?? model.parameters.find(({ name }) => name === 'embeddings.positions.weight')!.shape[0]!
   const { tokens = usualTokens, maxTokens, signal } = options
   const room = positions + 1 - (options.tokens ?? 1)
   if (room < 1) throw new ConfigError(faultText('predict: tokens is too large', `at most ${positions}`, tokens, 'ask for fewer'))

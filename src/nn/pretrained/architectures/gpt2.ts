@@ -1,13 +1,12 @@
-import { faultText } from '../../../base/text/fault-text.ts'
-import { DataError } from '../../../base/errors.ts'
 import { causalBias } from '../../layers/attention.ts'
 import { add, dense, dropout, embedding, layerNorm, parameter, rows, slice, transformerBlock } from '../../layers/index.ts'
 import { model } from '../../model.ts'
 import type { ParameterSpec } from '../../parameter.ts'
 import { maxTokensOf, readTokenizer } from '../read-tokenizer.ts'
-import { readSettings, type Settings, useOnnx } from '../settings.ts'
+import { readSettings, type Settings } from '../settings.ts'
 import type { Weights } from '../weights.ts'
 import { type Architecture, type LayerNames, nameInFile } from './architecture.ts'
+import { requireLanguageHead } from './language-head.ts'
 
 const bodyNames: LayerNames = [
   ['embeddings.words', 'wte'],
@@ -32,7 +31,8 @@ const activations = { gelu_new: 'geluTanh', gelu_pytorch_tanh: 'geluTanh', gelu:
  */
 export const gpt2: Architecture = async (source) => {
   const { name, config, weights, folder } = source
-  requirePlain(config, weights)
+  requirePlain(config)
+  requireLanguageHead(source, 'GPT2')
   const [vocabulary, width, positions] = [config.count('vocab_size'), config.count('n_embd'), config.count('n_positions')]
   const steps = await maxTokensOf(source, positions)
   const isToken = (id: unknown): boolean => Number.isInteger(id) && (id as number) >= 0 && (id as number) < vocabulary
@@ -68,12 +68,9 @@ export const gpt2: Architecture = async (source) => {
 }
 
 /** @throws {DataError} for a variant that would otherwise load, and then compute something else than it was trained for */
-function requirePlain(config: Settings, weights: Weights): void {
+function requirePlain(config: Settings): void {
   const usual = { scale_attn_weights: true, scale_attn_by_inverse_layer_idx: false, add_cross_attention: false, is_causal: true }
   for (const [key, value] of Object.entries(usual)) config.only(key, value)
-  const heads = { ForSequenceClassification: 'score', ForTokenClassification: 'classifier', ForQuestionAnswering: 'qa_outputs' }
-  const [task] = Object.entries(heads).find(([ending, layer]) => config.isClass(ending) || weights.shapeOf(`${layer}.weight`)) ?? []
-  if (task) throw new DataError(faultText(`${config.where}: the head is not supported`, 'GPT2LMHeadModel', `GPT2${task}`, useOnnx))
 }
 
 /** The file stores the dense layers of a block as `[in, out]`, with the query, the key and the value side by side in one tensor. */

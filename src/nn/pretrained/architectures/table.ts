@@ -3,6 +3,7 @@ import { bert } from './bert.ts'
 import { distilbert } from './distilbert.ts'
 import { gpt2 } from './gpt2.ts'
 import { dinov2 } from './dinov2.ts'
+import { llama } from './llama.ts'
 import { mpnet } from './mpnet.ts'
 import { resnet } from './resnet.ts'
 import { roberta } from './roberta.ts'
@@ -14,6 +15,10 @@ export const architectures: Readonly<Record<string, Architecture>> = {
   bert,
   distilbert,
   gpt2,
+  llama: (source) => llama(source, 'Llama'),
+  mistral: (source) => llama(source, 'Mistral'),
+  qwen2: (source) => llama(source, 'Qwen2'),
+  qwen3: (source) => llama(source, 'Qwen3'),
   mpnet,
   roberta,
   'xlm-roberta': roberta,

@@ -29,7 +29,15 @@ export interface ExportedFolder {
 }
 
 /** These files of the pretrained model are copied, if it has them. */
-const ofTexts = ['tokenizer.json', 'special_tokens_map.json', 'added_tokens.json', 'vocab.txt', 'generation_config.json']
+const ofTexts = [
+  'tokenizer.json',
+  'special_tokens_map.json',
+  'added_tokens.json',
+  'vocab.txt',
+  'tokenizer.model',
+  'chat_template.jinja',
+  'generation_config.json',
+]
 
 /** The content of each file: bytes, or else a value for JSON. */
 type Files = Record<string, object>
@@ -90,7 +98,8 @@ function configOf(trained: TrainedModel, python: PythonModel): object {
   }
   // The table of positions has been resized to the images.
   const size = table.image && 'patch_size' in config && { image_size: table.image.size[0] }
-  return { ...config, architectures: [className], dtype: 'float32', ...(hasNewHead(trained, python) && ofHead), ...size }
+  const untied = 'next.weight' in base.values && { tie_word_embeddings: false }
+  return { ...config, architectures: [className], dtype: 'float32', ...untied, ...(hasNewHead(trained, python) && ofHead), ...size }
 }
 
 /** JavaScript writes 1.0 as 1, but transformers rejects an integer for such a setting. */
@@ -118,7 +127,9 @@ async function inputFiles({ model, table }: TrainedModel, python: PythonModel): 
   if (!table.text) return files
   // Python would find the class in config.json, which the folder of an adapter may lack.
   const usual = { tokenizer_class: python.base.config.json['tokenizer_class'] ?? `${python.family}Tokenizer` }
-  const settings = { ...usual, ...(await jsonOf(python, 'tokenizer_config.json')), model_max_length: stepsOf(model) }
+  // A model with rotary positions reads texts of any length in tutti too, and its classes of tokenizers have other names.
+  const own = await jsonOf(python, 'tokenizer_config.json')
+  const settings = table.text.positions === undefined ? { ...usual, ...own, model_max_length: stepsOf(model) } : { ...own }
   return { ...files, 'tokenizer_config.json': settings }
 }
 

@@ -1,13 +1,15 @@
 /** Finds the class of Python that computes exactly what a fine-tuned model computes, and names the parameters for it. */
+import { isDeepStrictEqual } from 'node:util'
 import { ConfigError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { merge } from '../../adapt.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 import type { Model } from '../../model.ts'
 import { replaceHead, unitsLayer } from '../../replace-head.ts'
-import { stepsOf } from '../../shorten.ts'
+import { predictsTokens, stepsOf } from '../../shorten.ts'
 import type { StoredTensor } from '../../tensor-names.ts'
 import { nameInFile } from '../architectures/architecture.ts'
+import { languageClass } from '../architectures/language-head.ts'
 import { type PretrainedFiles, type PretrainedOptions, readPretrained } from '../read-pretrained.ts'
 
 /** By `model_type`: the start of the names of its classes, and the prefix of the body in a class with a head. */
@@ -18,6 +20,10 @@ const families: Readonly<Record<string, readonly [name: string, prefix: string]>
   'xlm-roberta': ['XLMRoberta', 'roberta.'],
   mpnet: ['MPNet', 'mpnet.'],
   gpt2: ['GPT2', 'transformer.'],
+  llama: ['Llama', 'model.'],
+  mistral: ['Mistral', 'model.'],
+  qwen2: ['Qwen2', 'model.'],
+  qwen3: ['Qwen3', 'model.'],
   vit: ['ViT', 'vit.'],
   dinov2: ['Dinov2', 'dinov2.'],
   resnet: ['ResNet', 'resnet.'],
@@ -58,7 +64,9 @@ export async function pythonModel(trained: TrainedModel, from: string, options: 
   const { column: _, ...tokenizer } = text ?? {}
   if (
     text &&
-    !Object.entries({ ...base.table.text, ...tokenizer }).every(([key, value]) => value === Reflect.get(base.table.text ?? {}, key))
+    !Object.entries({ ...base.table.text, ...tokenizer }).every(([key, value]) =>
+      isDeepStrictEqual(value, Reflect.get(base.table.text ?? {}, key)),
+    )
   )
     throw cannotExport(`${from} has another tokenizer`, 'that of training', 'other settings', 'name the right model with --base')
 
@@ -75,16 +83,17 @@ export async function pythonModel(trained: TrainedModel, from: string, options: 
     )
 
   const has = (layer: string): boolean => plain.model.graph.nodes.some((node) => node.layer === layer)
-  if (type === 'gpt2' && outputs !== undefined)
-    throw cannotExport('the head reads the mean of the tokens', 'the last token, as in GPT2ForSequenceClassification', 'the mean')
+  const [family, prefix] = families[type]!
+  const isDecoder = predictsTokens(base.model)
+  if (isDecoder && outputs !== undefined)
+    throw cannotExport('the head reads the mean of the tokens', `the last token, as in ${family}ForSequenceClassification`, 'the mean')
   if (image && outputs === undefined) throw cannotExport('the model has no head', 'a classifier of images', 'an embedding')
   if (has('truncate')) throw cannotExport('the embedding is truncated', 'no truncate_dim', 'one')
-  const task = type === 'gpt2' ? 'CausalLM' : image ? 'ImageClassification' : has('pooler') ? 'SequenceClassification' : 'sentences'
-  const [family, prefix] = families[type]!
+  const task = isDecoder ? 'CausalLM' : image ? 'ImageClassification' : has('pooler') ? 'SequenceClassification' : 'sentences'
   return {
     task,
     family,
-    className: family + (task === 'sentences' ? 'Model' : task === 'CausalLM' ? 'LMHeadModel' : `For${task}`),
+    className: isDecoder ? languageClass(family) : family + (task === 'sentences' ? 'Model' : `For${task}`),
     base,
     plain,
     // DINOv2's classifier also reads the mean of the patches, which a new head does not.

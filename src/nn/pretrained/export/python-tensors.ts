@@ -32,12 +32,12 @@ function headTensors({ head, task, nameOf }: PythonModel, prefix = ''): Tensors 
 
 /** The content of `model.safetensors`. */
 export async function modelTensors(python: PythonModel): Promise<Tensors> {
-  const { plain, nameOf, task } = python
+  const { plain, nameOf, base } = python
   const body = plain.model.parameters.map(({ name }) => name).filter((name) => !isOfHead(name))
   const tensors: Tensors = {}
   for (const [name, parts] of groupedBy(body, nameOf)) {
     const { shape, values } = stacked(plain, parts)
-    const isTransposed = task === 'CausalLM' && /^block\d+\.(attention|ffn).*\.weight$/.test(parts[0]!)
+    const isTransposed = base.type === 'gpt2' && /^block\d+\.(attention|ffn).*\.weight$/.test(parts[0]!)
     if (isTransposed) tensors[name] = { shape: shape.toReversed(), values: transposeColumns(values, shape[1]!, 0, values.slice()) }
     else tensors[name] = { shape: /^embeddings\.(classToken|positions)$/.test(parts[0]!) ? [1, ...shape] : shape, values }
     // PyTorch expects this counter beside the statistics of a batch norm.
@@ -67,7 +67,7 @@ async function unusedTensors({ base, task, nameOf }: PythonModel): Promise<Tenso
  * @throws {ConfigError} unless only the adapters and the head differ from the pretrained model
  */
 export function adapterTensors(trained: TrainedModel, python: PythonModel): { readonly tensors: Tensors; readonly settings: object } {
-  const { base, nameOf, task } = python
+  const { base, nameOf } = python
   const refuse = (what: string, expected: string, got: string) => cannotExport(what, expected, got, 'leave out --adapter')
   if (!hasAdapters(trained.model)) throw refuse('the model has no adapters', 'a run with --adapt', 'none')
   // An adapter names its layers, and peft silently skips those that it does not find.
@@ -96,7 +96,7 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   }
   const [r, alpha] = [Object.values(ranks)[0]!, Object.values(alphas)[0]!]
   const others = (all: Record<string, number>) => Object.fromEntries(Object.entries(all).filter(([module]) => ranks[module] !== r))
-  const layout = { target_modules: Object.keys(ranks), modules_to_save: modules, fan_in_fan_out: task === 'CausalLM' }
+  const layout = { target_modules: Object.keys(ranks), modules_to_save: modules, fan_in_fan_out: base.type === 'gpt2' }
   const sizes = { r, lora_alpha: alpha, rank_pattern: others(ranks), alpha_pattern: others(alphas) }
   return { tensors, settings: { ...peftTask(python, hasNoTask), ...sizes, ...layout } }
 }

@@ -103,7 +103,8 @@ function recordSteps(graph: Graph, resources: Resources, options: PartitionOptio
   const uses = new Set(graph.nodes.flatMap((node) => node.inputs.map((id, i) => `${node.op} ${i} ${id}`)))
   const usedBy = (id: string, op: OpName, input: number): boolean => uses.has(`${op} ${input} ${id}`)
   const byId = new Map(graph.nodes.map((node) => [node.id, node]))
-  const context = { record, resources, fusions, products, usedBy, nodes: byId, pools: new Map(), norms: new Map(), rectified: new Map() }
+  const remembered = { pools: new Map(), norms: new Map(), rectified: new Map(), rotations: new Map() }
+  const context = { record, resources, fusions, products, usedBy, nodes: byId, ...remembered }
   const types = valueTypes(graph)
   for (const { side, nodes } of planParts(graph, assignment)) {
     if (side === 'onnxruntime') {

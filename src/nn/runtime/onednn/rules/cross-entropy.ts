@@ -7,7 +7,7 @@ import type { NumericArray } from '../../../../base/memory/dtype.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Slot } from '../../partition/step.ts'
 import { forward } from './softmax.ts'
-import type { DnnRule, EmitContext } from './rule.ts'
+import { type DnnRule, type EmitContext, floats } from './rule.ts'
 
 /** Below this, a float32 probability loses precision, so its logarithm is computed from the logits instead. */
 const smallest = 1e-30
@@ -66,15 +66,14 @@ function emitBlocks({ node, record, resources }: Context, { loss, gradient, bias
     const [probabilities, factors] = [part(allProbabilities, classes, 0), part(allFactors, 1, 0)]
     if (bias !== undefined) record.run(add, { src, src1: { slot: record.plainSlot(bias), descriptor: row }, dst: src })
     record.run(softmax, { src, dst: { slot: probabilities, descriptor: matrix } })
-    const floats = (slot: Slot, ...shape: number[]) => ({ slot, shape, dtype: 'float32' }) as const
     record.loop(
       {
-        scores: floats(src.slot, rows, classes),
-        probabilities: floats(probabilities, rows, classes),
+        scores: floats(src.slot),
+        probabilities: floats(probabilities),
         targets: { slot: part(record.plainSlot(target), 1), shape: [rows], dtype: 'int32' },
-        weights: floats(part(record.plainSlot(weight), 1), rows),
+        weights: floats(part(record.plainSlot(weight), 1)),
         divisor: floats(record.plainSlot(divisor)),
-        factors: floats(factors, rows),
+        factors: floats(factors),
         loss: floats(lossSlot),
       },
       (arrays) => () => subtractTargets(arrays, classes, first, total),

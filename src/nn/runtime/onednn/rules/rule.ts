@@ -3,7 +3,7 @@ import { elementCount, type Node, type NodeOf } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Products } from '../../choice/driver-plan.ts'
 import type { Recorder } from '../../partition/recorder.ts'
-import type { Operand } from '../../partition/step.ts'
+import type { LoopOperand, Operand, Slot } from '../../partition/step.ts'
 import type { Pointer } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
 
@@ -21,6 +21,8 @@ export interface EmitContext<O extends OpName> {
   readonly norms: Map<string, RememberedNorm>
   /** The masks of the batch norms with a fused ReLU, by the id of the ReLU. */
   readonly rectified: Map<string, Operand>
+  /** The tables of rotary positions in this executable, which all layers share. */
+  readonly rotations: Map<string, Float32Array>
   readonly nodes: ReadonlyMap<string, Node>
   /** True when a node of `op` in the same graph takes the value `id` as its input number `input`. */
   usedBy(id: string, op: OpName, input: number): boolean
@@ -80,6 +82,9 @@ export function isImage(shape: readonly number[] | undefined): boolean {
 export function rowsOf(shape: readonly number[]): readonly [number, number] {
   return [elementCount(shape.slice(0, -1)), shape.at(-1) ?? 1]
 }
+
+/** A slot as a float32 array for a loop. */
+export const floats = (slot: Slot): LoopOperand => ({ slot, shape: [slot.bytes / Float32Array.BYTES_PER_ELEMENT], dtype: 'float32' })
 
 /** The inputs of a node, typed as always present. */
 export function inputsOf(node: { readonly inputs: readonly string[] }): readonly [string, string, string] {

@@ -11,7 +11,9 @@ import { layerNorm, layerNormGradient } from './layer-norm.ts'
 import { lstm, lstmGradient } from './lstm.ts'
 import { batchMatmul, matmul } from './matmul.ts'
 import { avgPool, avgPoolGradient, maxPool, maxPoolGradient } from './pool.ts'
+import { causalMask, rotary } from './positions.ts'
 import { reduceSum } from './reduce.ts'
+import { rmsNorm, rmsNormGradient } from './rms-norm.ts'
 import type { DnnRule, DnnRules } from './rule.ts'
 import { softmax, softmaxGradient } from './softmax.ts'
 
@@ -34,6 +36,10 @@ export const dnnRules: DnnRules = {
   batchMatmul,
   attention,
   attentionGradient: attention,
+  causalMask,
+  rotary,
+  rmsNorm,
+  rmsNormGradient,
   lstm,
   lstmGradient,
   gru,

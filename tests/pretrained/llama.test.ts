@@ -1,0 +1,136 @@
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it, vi } from 'vitest'
+import { data, loadModel, loadPretrained, optim, train, TrainedModel } from '../../dist/index.js'
+import { arrayConstructor } from '../../src/base/memory/dtype.ts'
+import { Decoder } from '../../src/nn/inference/generation/decoder.ts'
+import { sampleToken } from '../../src/nn/inference/generation/sample-token.ts'
+import { compile } from '../../src/nn/runtime/compile.ts'
+import { shorten, stepsOf } from '../../src/nn/shorten.ts'
+import { inferenceGraph, trainingGraph } from '../../src/nn/training-graph.ts'
+import { hasHubModel } from '../hub.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { tinyModel } from './image-fixtures.ts'
+import { largestDifference } from './largest-difference.ts'
+
+/** The results of transformers, from tests/golden/pretrained_llama.py. */
+const { tokens, prompts, families, variants, smolLm2 } = JSON.parse(readFileSync(tinyModel('llama.json'), 'utf8')) as {
+  tokens: number[]
+  prompts: string[]
+  families: Record<string, { loss: number; firstGainGradient: number[]; greedy: number[][] }>
+  variants: { family: string; changes: object; lastLogits: number[] }[]
+  smolLm2: { given: number[]; answer: number[] }[]
+}
+
+const home = tempFolder('llama')
+
+function changed(family: string, changes: object): string {
+  const [folder, file] = [join(home, family), join(home, family, 'config.json')]
+  cpSync(tinyModel(family), folder, { recursive: true })
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...changes }))
+  return folder
+}
+
+async function lastLogitsOf(model: TrainedModel, given: readonly number[]): Promise<Float32Array> {
+  await using predictor = await model.predictor({ batchSize: 1 })
+  return (await predictor.predict(Int32Array.from(given))).values.slice(-8)
+}
+
+function decoderOf({ model, values }: TrainedModel, capacity: number): Decoder {
+  return new Decoder({ model, values }, { slots: 1, capacity, vocabulary: model.parameters[0]!.shape[0]!, intraOpThreads: 1 })
+}
+
+describe.each(Object.entries(families))('%s', (family, { loss, firstGainGradient, greedy }) => {
+  it('has the loss and the gradient of transformers', async () => {
+    const { model, values } = await loadPretrained(tinyModel(family))
+    expect(stepsOf(model)).toBe(2048)
+    await using step = await compile(trainingGraph(shorten(model, tokens.length - 1), 'cross-entropy'), { batchSize: 1 })
+    const all = [...step.inputs, ...step.outputs]
+    const arrays = Object.fromEntries(all.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length).fill(1)]))
+    for (const [name, own] of Object.entries(values)) arrays[`param:${name}`]!.set(own)
+    arrays['tokens']!.set(tokens.slice(0, -1))
+    arrays['target']!.set(tokens.slice(1))
+    arrays['divisor']!.fill(tokens.length - 1)
+    await step.bind(arrays).run()
+    expect(arrays['loss']![0]).toBeCloseTo(loss, 4)
+    expect(largestDifference(arrays['gradient:block0.norm1.gain']!, firstGainGradient)).toBeLessThan(1e-4)
+  })
+
+  it('generates the tokens of transformers, also after it was saved for shorter texts', async () => {
+    const short = await loadPretrained(tinyModel(family), { maxTokens: 3 })
+    short.save(join(home, 'saved.onnx'))
+    const { values } = await loadModel(join(home, 'saved.onnx')).predict(prompts, { tokens: 12, temperature: 0 })
+    const made = prompts.map((_, row) => [...values.subarray(12 * row, 12 * (row + 1))].filter((token) => token !== short.table.text!.end))
+    expect(made).toEqual(greedy)
+  })
+})
+
+it.each(variants)('computes the logits of transformers for $family with $changes', async ({ family, changes, lastLogits }) => {
+  const model = await loadPretrained(changed(family, changes), { maxTokens: tokens.length })
+  expect(largestDifference(await lastLogitsOf(model, tokens), lastLogits)).toBeLessThan(1e-4)
+})
+
+it('computes the same with and without the cache, for a long text, a window and adapters', async () => {
+  const long = Array.from({ length: 600 }, (_, at) => tokens[(at * at) % tokens.length]!)
+  const adapted = (await loadPretrained(tinyModel('qwen2'), { maxTokens: long.length })).adapt({ rank: 2 })
+  const moved = Object.entries(adapted.values).map(([name, own]) => [name, own.map((value, at) => value + 0.1 * Math.sin(at))])
+  const model = new TrainedModel(adapted.model, Object.fromEntries(moved), adapted.table)
+  expect(inferenceGraph(model.model).nodes.filter(({ op }) => op === 'attention')).toHaveLength(1)
+  using decoder = decoderOf(model, long.length)
+  decoder.begin(0, long)
+  decoder.step(1)
+  expect(largestDifference(decoder.logits(0).slice(-8), await lastLogitsOf(model, long))).toBeLessThan(1e-4)
+})
+
+it.each([
+  [{ rope_scaling: { rope_type: 'longrope' } }, /rope_scaling: rope_type cannot be used/],
+  [{ partial_rotary_factor: 0.5 }, /partial_rotary_factor cannot be used/],
+  [{ architectures: ['LlamaForSequenceClassification'] }, /the head is not supported — expected LlamaForCausalLM/],
+  [{ tie_word_embeddings: false }, /the tensor lm_head.weight does not fit/],
+  [{ num_key_value_heads: 3 }, /expected a divisor of 4, got 3/],
+  [{ head_dim: null }, /q_proj.weight does not fit config.json/],
+  [{ num_hidden_layers: 1e9 }, /does not fit config.json/],
+])('refuses the configuration %j', async (changes, message) => {
+  await expect(loadPretrained(changed('llama', changes))).rejects.toThrow(message)
+})
+
+it.each([
+  ['bert-classifier', { architectures: ['BertForTokenClassification'] }, ['leaves out the head classifier, so the model returns one']],
+  ['mpnet', {}, ['leaves out the head lm_head']],
+  ...['bert', 'roberta', 'distilbert', 'gpt2', 'vit', 'timm-resnet', ...Object.keys(families)].map((name) => [name, {}, []] as const),
+] as const)('warns only if a head is left out: %s', async (name, changes, texts) => {
+  using warnings = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
+  await loadPretrained(changed(name, changes))
+  expect(warnings.mock.calls.map(([text]) => text)).toEqual(texts.map((text) => expect.stringContaining(text)))
+})
+
+it.each([
+  ['qwen3', 'all parameters'],
+  ['llama', 'adapters'],
+])('trains %s with %s on split systems as on one worker', slow, async (family, kind) => {
+  const plain = await loadPretrained(tinyModel(family))
+  const model = kind === 'adapters' ? plain.adapt({ rank: 2 }) : plain
+  const rows = data.fromRecords([...prompts, 'one, two'].map((text, label) => ({ text, label })))
+  const spec = { model, data: rows, optimizer: optim.sgd({ learningRate: 0.05 }), globalBatchSize: 4, until: { steps: 3 } }
+  const alone = (await train(spec)).model.values
+  expect(alone).not.toEqual(model.values)
+  for (const system of ['bsp', 'fsdp', 'gpipe', 'tp'] as const) {
+    const { values } = (await train({ ...spec, system, workers: 2, fabric: 'virtual' })).model
+    for (const [name, own] of Object.entries(alone)) expect(largestDifference(values[name]!, own), `${system} ${name}`).toBeLessThan(1e-5)
+  }
+})
+
+it('gives the greedy answers of transformers with SmolLM2', { ...slow, timeout: 300_000 }, async ({ skip }) => {
+  const name = 'HuggingFaceTB/SmolLM2-135M-Instruct'
+  if (!(await hasHubModel(name))) skip()
+  using decoder = decoderOf(await loadPretrained(`hf:${name}`), 64)
+  for (const { given, answer } of smolLm2) {
+    decoder.begin(0, given)
+    for (const token of answer) {
+      decoder.step(1)
+      expect(sampleToken(decoder.logits(0), 0, 1, 0)).toBe(token)
+      decoder.append(0, token)
+    }
+  }
+})
