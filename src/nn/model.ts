@@ -5,6 +5,7 @@ import { didYouMean } from '../base/nearest-name.ts'
 import { type Kind, kinds, requireKind, requireOptions, shown } from '../base/option-checks.ts'
 import type { ParameterSpec } from './parameter.ts'
 import { drawModel } from './picture.ts'
+import type { StateDict } from './state-dict.ts'
 import { flopsPerSample, parameterCounts, summarise } from './summary.ts'
 import { type CarriedSpec, isTensor, shownTensor, type Tensor, Trace } from './trace.ts'
 
@@ -29,6 +30,8 @@ export interface ModelJSON {
   readonly parameters: readonly ParameterSpec[]
   /** Absent if the model has no carried states. */
   readonly carried?: readonly CarriedSpec[]
+  /** Set if the model was imported from PyTorch. */
+  readonly stateDict?: StateDict
 }
 
 /**
@@ -48,6 +51,8 @@ export class Model<I extends InputShapes = InputShapes> {
   readonly parameters: readonly ParameterSpec[]
   /** States that are carried from one batch to the next, as inputs `carry:<name>` (initially zeros) and outputs `carried:<name>`. */
   readonly carried: readonly CarriedSpec[]
+  /** The original names and shapes of the parameters, if the model was imported from PyTorch. */
+  declare readonly stateDict?: StateDict
   /** Number of trained and frozen parameter values, without running statistics. {@link Model.summary} lists them separately. */
   readonly numParameters: number
   /** Floating-point operations of the forward pass for one sample (matrix products and convolutions). Training costs about three times as much. */
@@ -59,6 +64,7 @@ export class Model<I extends InputShapes = InputShapes> {
     this.graph = json.graph
     this.parameters = json.parameters
     this.carried = json.carried ?? []
+    if (json.stateDict) this.stateDict = json.stateDict
     const { trained, frozen } = parameterCounts(json)
     this.numParameters = trained + frozen
     this.flopsPerSample = flopsPerSample(json.graph)
@@ -75,8 +81,17 @@ export class Model<I extends InputShapes = InputShapes> {
   }
 
   toJSON(): ModelJSON {
-    const { name, inputs, graph, parameters, carried } = this
-    return { format: 'tutti-model', version: 1, name, inputs, graph, parameters, ...(carried.length === 0 ? {} : { carried }) }
+    const { name, inputs, graph, parameters, carried, stateDict } = this
+    return {
+      format: 'tutti-model',
+      version: 1,
+      name,
+      inputs,
+      graph,
+      parameters,
+      ...(carried.length === 0 ? {} : { carried }),
+      ...(stateDict && { stateDict }),
+    }
   }
 }
 

@@ -9,10 +9,16 @@
  *   `<layer>.<k>.bias`                              `<layer>.bias_ih_l<k>`, plus a second bias `<layer>.bias_hh_l<k>` of zeros
  *   GRU `<layer>.<k>.candidateBias`                 the last third of `<layer>.bias_hh_l<k>`
  *
- * Imported recurrent layers have no number (`<layer>.weight`, `<layer>.recurrent`, …), so they use k = 0. The gate order is the same.
+ * A model from PyTorch has its original names in `stateDict`, and needs none of these rules.
+ * Other imported recurrent layers have no number (`<layer>.weight`, `<layer>.recurrent`, …), so they use k = 0. The gate order is the same.
  */
+import { ConfigError } from '../base/errors.ts'
+import type { F32 } from '../base/memory/dtype.ts'
 import type { Model } from './model.ts'
+import { transposeInto } from './onnx/matrices.ts'
+import { infinite } from './onnx/operand.ts'
 import type { ParameterSpec } from './parameter.ts'
+import { addedParameters, exportAgain, someOf, type StateTensor } from './state-dict.ts'
 
 /** A tensor in a file. */
 export interface StoredTensor {
@@ -28,10 +34,12 @@ const ofRecurrence = /^(.*?)(?:\.(\d+))?\.(weight|recurrent|bias|candidateBias)$
 
 /** The parameters of a model under a naming scheme. A parameter keeps its name if the new one is already taken. */
 export function namedTensors(
-  { parameters }: Pick<Model, 'parameters'>,
+  model: Pick<Model, 'parameters' | 'stateDict'>,
   values: Readonly<Record<string, Float32Array>>,
   naming: TensorNaming,
 ): Record<string, StoredTensor> {
+  const { parameters, stateDict } = model
+  if (naming !== 'tutti' && stateDict?.tensors) return originalTensors(model, values)
   const tensors: Record<string, StoredTensor> = {}
   const specs = new Map(parameters.map((spec) => [spec.name, spec]))
   for (const spec of parameters) {
@@ -41,6 +49,34 @@ export function namedTensors(
     else tensors[naming === 'tutti' ? spec.name : plainName(spec.name, specs)] = own
   }
   return tensors
+}
+
+/** @throws {ConfigError} CONFIG if the exporter has merged parameters, because PyTorch would misread their values */
+function originalTensors(
+  model: Pick<Model, 'parameters' | 'stateDict'>,
+  values: Readonly<Record<string, Float32Array>>,
+): Record<string, StoredTensor> {
+  const { tensors = {}, merged = [] } = model.stateDict ?? {}
+  if (merged.length > 0)
+    throw new ConfigError(
+      `export: the weights do not fit the PyTorch module — expected its own parameters, got a model in which the exporter has merged or cut ${someOf(merged)} (${exportAgain} and train again, or leave out --names)`,
+    )
+  const kept = Object.entries(tensors).filter(([, { parameter }]) => parameter === undefined || parameter in values)
+  return Object.fromEntries([
+    ...kept.map(
+      ([key, tensor]) =>
+        [
+          key,
+          { shape: tensor.shape, values: originalValues(tensor, (values[tensor.parameter ?? ''] ?? new Float32Array()) as F32) },
+        ] as const,
+    ),
+    ...addedParameters(model).map(({ name, shape }) => [name, { shape, values: values[name]! }] as const),
+  ])
+}
+
+function originalValues({ shape, isTransposed, hasInfinity }: StateTensor, values: F32): Float32Array {
+  if (hasInfinity) return values.map(infinite)
+  return isTransposed ? transposeInto(new Float32Array(values.length), values, shape.toReversed()) : values
 }
 
 function plainName(name: string, specs: ReadonlyMap<string, ParameterSpec>): string {

@@ -144,7 +144,7 @@ test('the error for an unsupported node names what is supported', async () => {
   ]
   const classifier = file({ nodes, integers: { names: [3, 4, 5, 6] }, outputs: ['label', 'probabilities'] })
   expect(() => nn.importOnnx(classifier)).toThrow(
-    "unsupported operators — ArgMax, ai.onnx.ml.ArrayFeatureExtractor (import output probabilities instead: --output-name probabilities, or { output: 'probabilities' })",
+    "unsupported operators — ai.onnx.ml.ArrayFeatureExtractor (import output probabilities instead: --output-name probabilities, or { output: 'probabilities' })",
   )
   expect(nn.importOnnx(classifier, { output: 'probabilities' }).model.inputs).toEqual({ x: [4] })
 })

@@ -37,7 +37,6 @@ export const folds: Readonly<Record<string, Fold>> = {
   Ceil: elementwise(Math.ceil, true),
   Not: ([x]) => mapped(need(x), 'bool', (element) => Number(element === 0)),
   Identity: ([x]) => need(x),
-  Dropout: ([x]) => need(x),
   Cast: ([x], attributes) => cast(need(x), attributes.int('to', 1), attributes.int('saturate', 1) === 1),
   Shape: ([x], attributes) => shapeSlice(need(x).shape, attributes),
   Size: ([x]) => known('int64', [], [elementCount(need(x).shape)]),
@@ -229,7 +228,7 @@ function pairs(a: Static, b: Static, dtype: Static['dtype'], compute: (x: Elemen
 }
 
 /** A few bytes of a file can ask for a constant of any size. The limit admits an attention mask for 8,192 tokens. */
-function limited(elements: number): number {
+export function limited(elements: number): number {
   if (elements > 2 ** 26) throw new RangeError(`it makes a constant of ${elements} elements, but the limit is ${2 ** 26}`)
   return elements
 }

@@ -4,10 +4,12 @@ import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { elementCount, parameterPrefix, sameShape } from '../graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { init, type Initializer, type ParameterSpec } from '../parameter.ts'
+import type { StateTensor } from '../state-dict.ts'
 import { isSameMatrix, transposeInto } from './matrices.ts'
 import { isAutomatic, layerOfParameter, pathOf, uniqueName, usableName } from './names.ts'
 import { finite, floatsOf, type Operand, type Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
+import type { TorchModule } from './pytorch/module.ts'
 
 /** How an operator uses a stored tensor. */
 export type Role = 'weight' | 'bias' | 'gain' | 'mean' | 'variance' | 'table' | 'value'
@@ -18,6 +20,7 @@ export interface Form {
   readonly transposed?: boolean
   /** The name to use if the file has only a generated one. */
   readonly name?: string | undefined
+  readonly isFrozen?: boolean
 }
 
 const roles: Readonly<
@@ -42,6 +45,11 @@ export class Network {
   readonly values: Record<string, F32> = {}
   /** The batch size of the file, if the first dimension of its inputs is fixed. */
   readonly batchSize: number | undefined
+  readonly module: TorchModule | undefined
+  /** The parts of the original training step that the graph leaves out. */
+  readonly skipped = new Set<string>()
+  /** The keys of the stored tensors that belong to the module's `state_dict`. */
+  readonly #keys = new Map<Operand | undefined, string>()
   readonly #operands = new Map<string, Operand>()
   readonly #users = new Map<string, FileNode[]>()
   readonly #output: string
@@ -67,7 +75,9 @@ export class Network {
   constructor(graph: FileGraph, nodes: readonly FileNode[], output: string) {
     this.batchSize = graph.inputs.map(({ shape }) => shape[0]).find((extent) => typeof extent === 'number')
     this.#output = output
-    for (const [name, tensor] of graph.initializers) this.#operands.set(name, asWeight(name, tensor))
+    for (const [name, tensor] of graph.initializers) this.#operands.set(name, asWeight(name, tensor, graph.module))
+    this.module = graph.module
+    for (const { key } of graph.module?.tensors ?? []) this.#keys.set(this.get(key), key)
     for (const node of nodes) {
       for (const name of node.inputs) this.#users.set(name, [...(this.#users.get(name) ?? []), node])
     }
@@ -116,8 +126,11 @@ export class Network {
       const turned = isTurned ? this.builder.add('transpose', [declared.value], { permutation: [1, 0] }, layer) : declared.value
       return sameShape(turned.shape, shape) ? turned : this.builder.add('reshape', [turned], { shape }, layer)
     }
-    const name = this.#nameOf(tensor, role, layer, form.name)
-    const { init: first, decay, update } = roles[role]
+    const { init: first, decay, update: usual } = roles[role]
+    const isConstant = this.module !== undefined && tensor.weight === undefined && usual === undefined
+    const update = isConstant || form.isFrozen || this.module?.frozen.has(tensor.weight ?? '') ? 'nothing' : usual
+    const original = isConstant ? `${layer}.constant` : this.#keys.get(tensor)
+    const name = original === undefined ? this.#nameOf(tensor, role, layer, form.name) : uniqueName(usableName(original), this.#names)
     const isWeight = shape.length >= 2
     const start = !isWeight && first.kind === 'he-normal' ? init.zeros() : first
     this.parameters.push({ name, shape, init: start, decay: decay && isWeight, ...(update === undefined ? {} : { update }) })
@@ -128,6 +141,22 @@ export class Network {
     this.#declared.set(key, { value, isTransposed: form.transposed ?? false })
     if (role === 'table' && shape.length === 2) this.#tables.push({ tensor, value })
     return value
+  }
+
+  /** Makes sure that a tensor of the module is a parameter. Undefined if the file lacks it, or if float32 cannot hold it. */
+  keep(key: string): StateTensor | undefined {
+    const tensor = this.get(key)
+    if (tensor?.kind !== 'static') return undefined
+    const { shape, data, dtype, weight } = tensor
+    if (data.length === 0) return { shape }
+    if (dtype === 'int64' && floatsOf(tensor).some((element, i) => element !== data[i])) return undefined
+    if (!this.#declared.has(weight ?? tensor)) this.parameter(tensor, 'value', usableName(key))
+    const { value, isTransposed } = this.#declared.get(weight ?? tensor)!
+    const parameter = value.id.slice(parameterPrefix.length)
+    // Training stops if a parameter is infinite.
+    const hasInfinity = weight === undefined && !isTransposed && floatsOf(tensor).some((element) => Math.abs(element) === Infinity)
+    if (hasInfinity) this.values[parameter] = floatsOf(tensor).map(finite)
+    return { parameter, shape, ...(isTransposed && { isTransposed }), ...(hasInfinity && { hasInfinity }) }
   }
 
   /** The elements of a matrix, column by column. New memory costs as much time as transposing, so it reuses the arrays of earlier matrices. */
@@ -145,6 +174,7 @@ export class Network {
   #keyOf(tensor: Static, role: Role, layer: string): string | Static {
     const { weight, shape, data } = tensor
     if (weight === undefined) return tensor
+    if (this.module?.merged.length === 0) return weight
     const first = this.#firstUser.get(weight)
     if (first === undefined) this.#firstUser.set(weight, layer)
     const isOwn = first !== undefined && first !== layer && shape.length === 1 && role !== 'weight' && role !== 'table'
@@ -162,7 +192,7 @@ export class Network {
    * @param isTransposed - Whether the tensor is `[in, out]`
    */
   tiedTable(tensor: Static, isTransposed: boolean): Value | undefined {
-    if (!isAutomatic(tensor.weight ?? '')) return undefined
+    if (this.module !== undefined || !isAutomatic(tensor.weight ?? '')) return undefined
     return this.#tables.find((table) => isSameMatrix(table.tensor, tensor, isTransposed))?.value
   }
 
@@ -192,8 +222,9 @@ export class Network {
   }
 }
 
-/** Marks a stored tensor as trainable, unless it is a mask or a scalar constant that the exporter generated. */
-function asWeight(name: string, tensor: Static): Static {
+/** Marks a stored tensor as trainable. Without a module, all are, except for masks and for scalars that the exporter generated. */
+function asWeight(name: string, tensor: Static, module: TorchModule | undefined): Static {
+  if (module !== undefined) return tensor.dtype === 'float32' && module.weights.has(name) ? { ...tensor, weight: name } : tensor
   const isNamed = elementCount(tensor.shape) > 1 || (tensor.shape.length > 0 && !isAutomatic(name))
   return tensor.dtype === 'float32' && isNamed && !isMask(tensor) ? { ...tensor, weight: name } : tensor
 }

@@ -44,6 +44,11 @@ export function finite(value: number): number {
   return Math.min(Math.max(value, -3e38), 3e38)
 }
 
+/** Reverses {@link finite} for a float32 number. */
+export function infinite(value: number): number {
+  return Math.abs(value) === Math.fround(finite(Infinity)) ? value * Infinity : value
+}
+
 /** A constant. */
 export function known(dtype: Static['dtype'], shape: readonly number[], data: ArrayLike<Element>): Static {
   return { kind: 'static', dtype, shape, data }

@@ -3,6 +3,9 @@ import { inMemory } from '../../base/files/checksum.ts'
 import { requireIntactOnnx } from '../../base/files/onnx-checksum.ts'
 import { DataError } from '../../base/errors.ts'
 import { type messages, onnx } from '../../base/files/onnx-proto.ts'
+import { graphBytes, keepNotes, notesOf } from './notes.ts'
+import { type TorchModule, withModule } from './pytorch/module.ts'
+import { type Call, callOf, isRewritten, signatureOf, sourcesOf } from './pytorch/signature.ts'
 import { readTensor } from './tensor.ts'
 import type { ReadExternal } from './options.ts'
 import type { Static } from './operand.ts'
@@ -23,6 +26,7 @@ export interface FileNode {
   readonly inputs: readonly string[]
   readonly outputs: readonly string[]
   readonly attributes: ReadonlyMap<string, Attribute>
+  readonly call?: Call | undefined
 }
 
 /** An input of the graph that is not an initialiser. */
@@ -43,13 +47,21 @@ export interface FileGraph {
   readonly outputs: readonly string[]
   readonly nodes: readonly FileNode[]
   readonly initializers: ReadonlyMap<string, Static>
+  /** The ONNX element types of the values for which the file states one. */
+  readonly types: ReadonlyMap<string, number>
+  /** The program that wrote the file. */
+  readonly producer: string
+  /** Set if the file lists the tensors of a PyTorch module. Otherwise the import guesses which ones are parameters. */
+  readonly module?: TorchModule
 }
 
 /** @throws {DataError} DATA if the bytes are not an ONNX file */
 export function decodeModel(bytes: Uint8Array): ModelProto {
   requireIntactOnnx(inMemory(bytes))
   try {
-    return onnx.ModelProto.decode(bytes)
+    const model = onnx.ModelProto.decode(bytes)
+    if (model.graph) keepNotes(model.graph, graphBytes(bytes))
+    return model
   } catch (cause) {
     throw notOnnx(bytes.byteLength, cause)
   }
@@ -78,14 +90,22 @@ export function readGraph(model: ModelProto, external?: ReadExternal): FileGraph
   }
   const initializers = new Map((graph.initializer ?? []).map((tensor) => [tensor.name ?? '', readTensor(tensor, external)]))
   const standard = (model.opsetImport ?? []).find(({ domain }) => isStandard(domain ?? ''))
-  return {
+  const notes = notesOf(graph)
+  const values = (graph.valueInfo ?? []).map(readInput)
+  const file = {
     name: graph.name ?? '',
     opset: Number(standard?.version ?? 0),
     inputs: (graph.input ?? []).map(readInput).filter(({ name }) => !initializers.has(name)),
     outputs: (graph.output ?? []).map(({ name }) => name ?? ''),
-    nodes: (graph.node ?? []).map((node) => readNode(node, external)),
+    nodes: (graph.node ?? []).map((node, i) => ({ ...readNode(node, external), call: callOf(notes.nodes[i]) })),
     initializers,
+    types: new Map(values.map(({ name, elementType }) => [name, elementType])),
+    producer: model.producerName ?? '',
   }
+  const signature = signatureOf(notes.own)
+  if (signature === undefined) return file
+  const sources = new Map(values.map(({ name }, i) => [name, sourcesOf(notes.values[i])]))
+  return withModule(file, signature, sources, notes.nodes.some(isRewritten))
 }
 
 /** Whether this is one of the two names of the standard domain. */

@@ -4,12 +4,14 @@
  */
 import { cached } from '../cached.ts'
 import type { Value } from '../graph/builder.ts'
-import { bindShape, elementCount, isBatchDim, perSample, type Shape, timesBatch } from '../graph/graph.ts'
+import { bindShape, elementCount, isBatchDim, perSample, sameShape, type Shape, timesBatch } from '../graph/graph.ts'
+import { broadcastShapes } from '../graph/ops/broadcast.ts'
 import { Attributes } from './attributes.ts'
 import { folds, shapeSlice } from './fold.ts'
 import { gatherings, type Gathering } from './gatherings.ts'
 import type { Network } from './network.ts'
 import { computed, isFoldable, type Static } from './operand.ts'
+import { atCoordinates } from './operators/indexing.ts'
 import { picked } from './operators/pieces.ts'
 import type { FileNode } from './proto.ts'
 import { Step } from './step.ts'
@@ -36,6 +38,8 @@ export class RowIndices {
     const given = inputs.map((name) => this.#forBatch(name))
     const output = outputs[0] ?? ''
     if (Object.hasOwn(gatherings, op) && given[0] === undefined && given[1] !== undefined) return this.#gather(node, given[1])
+    if (op === 'ScatterND' && this.has(inputs[1] ?? '')) return this.#assignAll(node, given[1]!)
+    if (this.has(inputs[0] ?? '') && given.includes(undefined)) return this.#besideComputed(node, given[0]!)
     if (!Object.hasOwn(folds, op) || outputs.length > 1 || given.some((each, i) => each === undefined && inputs[i] !== '')) return false
     const hasBatch = (name: string): boolean => {
       const operand = network.get(name)
@@ -68,11 +72,40 @@ export class RowIndices {
     return (rows) => ({ ...operand, data: Array.from(operand.data, (each) => (isBatchDim(each) ? perSample(each) * rows : each)) })
   }
 
+  /** Reads `x[:] = y`, which is the outer part of every assignment to a slice. */
+  #assignAll({ inputs: [data = '', , updates = ''], outputs, attributes }: FileNode, indices: ForBatch): boolean {
+    const [x, y] = [this.#network.get(data), this.#network.get(updates)]
+    const isAlike = x?.kind === 'computed' && y?.kind === 'computed' && sameShape(x.value.shape, y.value.shape)
+    if (!isAlike || !countsRows(indices) || (attributes.get('reduction') ?? 'none') !== 'none') return false
+    this.#network.set(outputs[0] ?? '', y)
+    return true
+  }
+
+  /** Reads `x[arange(batch), positions]` with computed positions. The exporter finds the common shape of both with Max, and joins them. */
+  #besideComputed(node: FileNode, numbers: ForBatch): boolean {
+    const network = this.#network
+    const [output = '', others] = [node.outputs[0], node.inputs.slice(1)]
+    const user = network.onlyUser(output)
+    if (user === undefined || others.some((name) => this.has(name))) return false
+    const step = new Step(network, { ...node, inputs: others })
+    if (node.op === 'Max' && user.op === 'Shape') {
+      const shape = others.reduce((common, _, i) => broadcastShapes(common, step.shape(i), step.layer), shapeOf(numbers))
+      network.set(output, computed(step.filled(0, shape)))
+      return true
+    }
+    if (node.op !== 'Concat' || user.op !== 'GatherND' || user.attributes.get('batch_dims') || !countsRows(numbers)) return false
+    const columns = others.map((_, i) => step.floats(i))
+    const coordinates = step.add('concat', columns, { dim: step.shape(0).length - 1 })
+    step.take(user, atCoordinates(new Step(network, { ...user, inputs: user.inputs.slice(0, 1) }), coordinates, 1))
+    return true
+  }
+
   #gather(node: FileNode, indices: ForBatch): boolean {
     const network = this.#network
     const [data = '', at = ''] = node.inputs
     const source = network.get(data)
     if (source?.kind !== 'computed' || !isBatchDim(source.value.shape[0])) return false
+    if (node.op === 'GatherElements' && network.get(at)?.kind === 'computed') return false
     const step = new Step(network, { ...node, inputs: [data] })
     const isFixed = !this.#known.has(at)
     const axis = step.attributes.int('axis', 0)
@@ -90,6 +123,13 @@ export class RowIndices {
     network.set(node.outputs[0] ?? '', computed(result))
     return true
   }
+}
+
+/** Whether a tensor is one column of coordinates, each of which is its own position in the first dimension. */
+function countsRows(tensor: ForBatch): boolean {
+  return probes
+    .map(tensor)
+    .every(({ shape, data }) => shape.at(-1) === 1 && Array.from(data).every((row, i) => row === Math.floor((i * shape[0]!) / data.length)))
 }
 
 /** The shape for any batch size. */

@@ -4,7 +4,7 @@ import { formatShape, isBatchDim, sameShape, type Shape } from '../graph/graph.t
 import type { OpAttributes, OpName } from '../graph/ops/attributes.ts'
 import { Attributes, nodeText } from './attributes.ts'
 import type { Form, Network, Role } from './network.ts'
-import { computed, type Element, type Operand } from './operand.ts'
+import { computed, type Element, isFoldable, onlyElement, type Operand } from './operand.ts'
 import type { FileNode } from './proto.ts'
 
 /** The result of a {@link Reader}: one value, or one per output. */
@@ -57,6 +57,32 @@ export class Step {
     return this.network.materialise(this.operand(input), this.layer)
   }
 
+  /** An input as float32, also if it has integers. */
+  floats(input: number): Value {
+    const operand = this.operand(input)
+    if (operand.kind === 'computed') return this.asFloats(operand.value)
+    return this.network.materialise(operand.dtype === 'int64' ? { ...operand, dtype: 'float32' } : operand, this.layer)
+  }
+
+  /** Converts int32 to float32. Any other value stays as it is. */
+  asFloats(value: Value): Value {
+    const node = this.network.builder.node(value.id)
+    if (node?.op === 'toInt') return this.network.builder.value(node.inputs[0]!)
+    return value.dtype === 'int32' ? this.add('toFloat', [value], {}) : value
+  }
+
+  /** An input of integers as int32. The graph holds some as floats, such as the zeros of ConstantOfShape. */
+  integers(input: number): Value {
+    const value = this.value(input)
+    return value.dtype === 'int32' ? value : this.add('toInt', [value], {})
+  }
+
+  /** The number in a stored input of one element. Undefined for other inputs, and for a parameter of PyTorch. */
+  scalar(input: number): number | undefined {
+    const operand = this.inputs[input]
+    return this.network.module === undefined || isFoldable(operand) ? onlyElement(operand) : undefined
+  }
+
   /** The shape of an input, static or computed. */
   shape(input: number): Shape {
     const operand = this.operand(input)
@@ -64,7 +90,7 @@ export class Step {
   }
 
   /** An input that is usually a stored tensor. If so, it becomes a parameter; otherwise the computed value is used. */
-  parameter(input: number, role: Role, form: Pick<Form, 'shape'> = {}): Value {
+  parameter(input: number, role: Role, form: Pick<Form, 'shape' | 'isFrozen'> = {}): Value {
     const operand = this.operand(input)
     if (operand.kind === 'static') return this.network.parameter(operand, role, this.layer, form)
     return this.reshape(operand.value, form.shape ?? operand.value.shape)

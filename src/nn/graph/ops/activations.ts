@@ -30,7 +30,7 @@ function alike({ inputTypes, layout, inputAs }: LowerContext<unknown>): readonly
 export function unary<A extends object = NoAttributes>(
   lower: string | ((x: string, context: LowerContext<A>) => string),
   compute: (x: number, attrs: A) => number,
-  gradient: (context: GradientContext<A>, x: Value) => Value,
+  gradient: (context: GradientContext<A>, x: Value) => Value | undefined,
 ): OpRule<A> {
   return {
     arity: [1, 1],

@@ -70,6 +70,12 @@ export interface OpAttributes {
   readonly log: NoAttributes
   readonly sqrt: NoAttributes
   readonly reciprocal: NoAttributes
+  readonly pow: NoAttributes
+  readonly sin: NoAttributes
+  readonly cos: NoAttributes
+  readonly floor: NoAttributes
+  readonly round: NoAttributes
+  readonly stopGradient: NoAttributes
   readonly erf: NoAttributes
   readonly abs: NoAttributes
   readonly absGradient: NoAttributes
@@ -86,6 +92,11 @@ export interface OpAttributes {
   readonly leakyReluGradient: { readonly slope: number }
   readonly constant: { readonly values: readonly number[]; readonly shape: readonly number[]; readonly dtype: 'float32' | 'int32' }
   readonly equals: { readonly value: number }
+  readonly compare: { readonly relation: 'Equal' | 'Less' | 'LessOrEqual' }
+  readonly select: NoAttributes
+  readonly takeAlong: { readonly dim: number }
+  readonly addAlong: { readonly dim: number; readonly size: number }
+  readonly topPositions: { readonly dim: number; readonly count: number }
   readonly toFloat: NoAttributes
   readonly toInt: NoAttributes
   readonly batchMatmul: { readonly transposeA: boolean; readonly transposeB: boolean; readonly factor: number }

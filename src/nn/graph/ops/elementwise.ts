@@ -77,6 +77,18 @@ export const div = binary(
   },
 )
 
+/** a to the power of b. Where a is 0, the derivative by b is 0. */
+export const pow = binary(
+  'Pow',
+  (a, b) => a ** b,
+  ({ add, inputs: [a, b], output, upstream }, i, sum) => {
+    const one = add('fill', [], { value: 1, shape: [] })
+    const factors =
+      i === 0 ? [b, add('pow', [a, add('sub', [b, one], {})], {})] : [output, add('log', [add('select', [a, a, one], {})], {})]
+    return sum(add('mul', [upstream, add('mul', factors, {})], {}))
+  },
+)
+
 /** factor · x */
 export const scale: OpRule<OpAttributes['scale']> = {
   arity: [1, 1],

@@ -18,12 +18,14 @@ import {
 import { causalMask } from './causal-mask.ts'
 import { classCounts } from './class-counts.ts'
 import { correctCount, logSoftmax, softmax, softmaxCrossEntropy, softmaxCrossEntropyGradient, softmaxGradient } from './classification.ts'
+import { compare, select } from './conditions.ts'
 import { constant, equals, toFloat, toInt } from './constant.ts'
 import { conv, convFilterGradient, convInputGradient } from './conv.ts'
-import { add, div, fill, mul, scale, sub } from './elementwise.ts'
+import { add, div, fill, mul, pow, scale, sub } from './elementwise.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
 import { gru } from './gru.ts'
 import { gruGates, gruGradient, gruRecurrentGradient, gruStateGradient } from './gru-gradient.ts'
+import { addAlong, takeAlong, topPositions } from './indexing.ts'
 import { layerNorm, layerNormGainGradient, layerNormGradient } from './layer-norm.ts'
 import { lstm } from './lstm.ts'
 import { lstmGates, lstmGradient, lstmStateGradient } from './lstm-gradient.ts'
@@ -36,7 +38,23 @@ import { rmsNorm, rmsNormGradient } from './rms-norm.ts'
 import { rotary } from './rotary.ts'
 import type { OpRule } from './rule.ts'
 import { gelu, geluGradient, geluTanh, geluTanhGradient, leakyRelu, leakyReluGradient, silu, siluGradient } from './smooth-activations.ts'
-import { abs, absGradient, clip, clipGradient, erf, exp, log, reciprocal, sqrt, square } from './unary.ts'
+import {
+  abs,
+  absGradient,
+  clip,
+  clipGradient,
+  cos,
+  erf,
+  exp,
+  floor,
+  log,
+  reciprocal,
+  round,
+  sin,
+  sqrt,
+  square,
+  stopGradient,
+} from './unary.ts'
 import { upsample } from './upsample.ts'
 
 /** All operators. To add one, write an entry in {@link OpAttributes}, a rule, a line here, and test cases in tests/operator-cases/. */
@@ -86,6 +104,12 @@ export const ops = {
   log,
   sqrt,
   reciprocal,
+  pow,
+  sin,
+  cos,
+  floor,
+  round,
+  stopGradient,
   erf,
   abs,
   absGradient,
@@ -102,6 +126,11 @@ export const ops = {
   leakyReluGradient,
   constant,
   equals,
+  compare,
+  select,
+  takeAlong,
+  addAlong,
+  topPositions,
   toFloat,
   toInt,
   batchMatmul,

@@ -29,6 +29,25 @@ export const erf = unary('Erf', errorFunction, ({ add, upstream }, x) => {
   return add('scale', [add('mul', [upstream, bell], {})], { factor: 2 / Math.sqrt(Math.PI) })
 })
 
+/** sin x */
+export const sin = unary('Sin', Math.sin, ({ add, upstream }, x) => add('mul', [upstream, add('cos', [x], {})], {}))
+
+/** cos x */
+export const cos = unary('Cos', Math.cos, ({ add, upstream }, x) =>
+  add('scale', [add('mul', [upstream, add('sin', [x], {})], {})], { factor: -1 }),
+)
+
+const noGradient = (): undefined => undefined
+
+/** Rounds down. */
+export const floor = unary('Floor', Math.floor, noGradient)
+
+/** The nearest integer; a tie goes to the even one. */
+export const round = unary('Round', (x) => (Math.abs(x % 1) === 0.5 ? 2 * Math.round(x / 2) : Math.round(x)), noGradient)
+
+/** x, which the backward pass treats as a constant. */
+export const stopGradient = unary('Identity', (x) => x, noGradient)
+
 /** |x|; the derivative at 0 is 0. */
 export const abs = unary('Abs', Math.abs, ({ add, upstream }, x) => add('absGradient', [x, upstream], {}))
 

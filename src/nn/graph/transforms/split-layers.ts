@@ -156,7 +156,7 @@ const activations = ['relu', 'leakyRelu', 'tanh', 'sigmoid', 'gelu', 'geluTanh',
 /** The rules for the operators that can work on shards. */
 export const carries: Partial<Record<OpName, Carries>> = {
   ...Object.fromEntries(activations.map((op) => [op, sameDim])),
-  ...{ add: elementwise, sub: elementwise, mul: elementwise, div: elementwise },
+  ...{ add: elementwise, sub: elementwise, mul: elementwise, div: elementwise, select: elementwise, stopGradient: sameDim },
   ...{ avgPool: channels, maxPool: channels, batchNorm: channels },
   reshape: reshaped,
   transpose: ({ node, dims }) => (node.op === 'transpose' ? node.attrs.permutation.indexOf(dims[0] as number) : undefined),

@@ -125,11 +125,28 @@ export const expand: Reader = (step) => {
 
 /** Repeats the tensor along each dimension. */
 export const tile: Reader = (step) => {
-  const repeats = step.numbers(1)
-  return repeats.reduce((value, times, dim) => {
+  const repeats = step.elements(1)
+  return repeats.reduce((value: Value, times, dim) => {
     if (times === 1) return value
-    return step.add('concat', new Array<Value>(times).fill(value), { dim })
+    if (!isBatchDim(times)) return step.add('concat', new Array<Value>(times).fill(value), { dim })
+    const { shape: from } = value
+    if (from.some(isBatchDim)) throw step.fault('mixes the rows of a batch', 'one batch dimension', `${times} times ${formatShape(from)}`)
+    const copies = step.broadcast(step.reshape(step.asFloats(value), from.toSpliced(dim, 0, 1)), from.toSpliced(dim, 0, times))
+    const joined = step.reshape(copies, from.with(dim, mergedDim([times, from[dim]!])))
+    return value.dtype === 'int32' ? step.add('toInt', [joined], {}) : joined
   }, step.value(0))
+}
+
+/** Moves channels into blocks of pixels, as a pixel shuffle does. */
+export const depthToSpace: Reader = (step) => {
+  const [x, side] = [step.value(0), step.attributes.int('blocksize', 1)]
+  const [depth, height, width] = step.extents(x, 1) as [number, number, number]
+  const [rows, channels] = [x.shape[0]!, depth / side ** 2]
+  const blocks =
+    step.attributes.string('mode', 'DCR') === 'DCR'
+      ? step.transpose(step.reshape(x, [rows, side, side, channels, height, width]), [0, 3, 4, 1, 5, 2])
+      : step.transpose(step.reshape(x, [rows, channels, side, side, height, width]), [0, 1, 4, 2, 5, 3])
+  return step.reshape(blocks, [rows, channels, height * side, width * side])
 }
 
 /** A tensor filled with one value. */

@@ -8,25 +8,18 @@ import { axisOf, computed, known, type Operand } from '../operand.ts'
 import { type Reader, Step } from '../step.ts'
 import { alongDim } from './matmul.ts'
 
-/** Converts int32 to float32. Any other value stays as it is. */
-export function asFloats(step: Step, value: Value): Value {
-  const node = step.network.builder.node(value.id)
-  if (node?.op === 'toInt') return step.network.builder.value(node.inputs[0]!)
-  return value.dtype === 'int32' ? step.add('toFloat', [value], {}) : value
-}
-
 export const isInteger = (operand: Operand | undefined): boolean =>
   operand?.kind === 'static' ? operand.dtype === 'int64' : operand?.value.dtype === 'int32'
 
 /** Extends a reader to integers. @param operands - The number of inputs that are values; the others are shapes or axes */
 export function alsoForIntegers(reader: Reader, operands: number): Reader {
   return (step) => {
-    if (!isInteger(step.inputs[0])) return reader(step)
+    if (!step.inputs.slice(0, operands).some(isInteger)) return reader(step)
     const { node, network } = step
     const inputs = node.inputs.map((name, i) => {
-      if (i >= operands) return name
+      if (i >= operands || name === '') return name
       const [operand, own] = [step.operand(i), `${name} as floats`]
-      network.set(own, operand.kind === 'static' ? { ...operand, dtype: 'float32' } : computed(asFloats(step, operand.value)))
+      network.set(own, operand.kind === 'static' ? { ...operand, dtype: 'float32' } : computed(step.asFloats(operand.value)))
       return own
     })
     const floats = new Step(network, { ...node, inputs })

@@ -1,6 +1,6 @@
 /** Imports matrix products. */
 import type { Value } from '../../graph/builder.ts'
-import { type Dim, formatShape, mergedDim, sameShape, type Shape } from '../../graph/graph.ts'
+import { type Dim, mergedDim, sameShape, type Shape } from '../../graph/graph.ts'
 import { broadcastShapes } from '../../graph/ops/broadcast.ts'
 import { isAutomatic, layerOfParameter, usableName } from '../names.ts'
 import type { Static } from '../operand.ts'
@@ -24,6 +24,7 @@ function biasBehind(step: Step, n: number): { readonly bias: Static; readonly ta
   const other = next.inputs.find((name) => name !== step.node.outputs[0])
   const bias = other === undefined ? undefined : step.network.get(other)
   if (bias?.kind !== 'static' || bias.dtype !== 'float32' || !sameShape(bias.shape, [n])) return undefined
+  if (step.network.module && bias.weight === undefined) return undefined
   return { bias, take: (value) => step.take(next, value) }
 }
 
@@ -46,19 +47,44 @@ export function alongDim(step: Step, value: Value, dim: number, matrix: Static):
 export const matMul: Reader = (step) => {
   const right = step.operand(1)
   if (right.kind === 'static' && right.dtype === 'float32' && right.shape.length === 2) return dense(step, right)
-  const a = step.value(0)
-  const { value: b, transposeB } = untransposed(step, step.value(1))
+  const [a, b] = [step.value(0), step.value(1)]
+  // A vector is a row on the left, and a column on the right. The result lacks that dimension.
+  const [isRow, isColumn] = [a.shape.length === 1, b.shape.length === 1]
+  const result = multiplied(step, isRow ? step.reshape(a, [1, ...a.shape]) : a, isColumn ? step.reshape(b, [...b.shape, 1]) : b)
+  const [rows, columns] = result.shape.slice(-2) as [Dim, Dim]
+  return step.reshape(result, [...result.shape.slice(0, -2), ...(isRow ? [] : [rows]), ...(isColumn ? [] : [columns])])
+}
+
+/** A·Bᵀ for a stored matrix B. */
+export const linear: Reader = (step) => dense(step, step.operand(1) as Static, true)
+
+function multiplied(step: Step, a: Value, right: Value): Value {
+  const scores = attentionScores(step, a, right)
+  if (scores !== undefined) return scores
+  const { value: b, transposeB } = untransposed(step, right)
   const columns = b.shape.at(transposeB ? -2 : -1) as Dim
-  if (a.shape.length === 2 && b.shape.length === 2) return step.add('matmul', [a, b], { transposeA: false, transposeB })
-  if (a.shape.length < 2 || b.shape.length < 2) {
-    throw step.fault('multiplies vectors', 'matrices', `${formatShape(a.shape)} and ${formatShape(b.shape)}`)
-  }
   if (b.shape.length === 2) {
     const product = step.add('matmul', [asRows(step, a), b], { transposeA: false, transposeB })
     return step.reshape(product, [...a.shape.slice(0, -1), columns])
   }
   const leading = broadcastShapes(a.shape.slice(0, -2), b.shape.slice(0, -2), step.layer)
   return step.add('batchMatmul', [stacked(step, a, leading), stacked(step, b, leading)], { transposeA: false, transposeB, factor: 1 })
+}
+
+/** PyTorch scales both queries and keys, and merges the heads with the batch to transpose the keys. One product can do all of that. */
+function attentionScores(step: Step, a: Value, b: Value): Value | undefined {
+  const { builder } = step.network
+  const [left, right] = [builder.node(a.id), builder.node(b.id)]
+  if (step.node.call?.name !== 'scaled_dot_product_attention' || left?.op !== 'scale' || right?.op !== 'scale') return undefined
+  let id = right.inputs[0]!
+  for (const op of ['reshape', 'transpose', 'reshape']) {
+    const node = builder.node(id)
+    if (node?.op !== op) return undefined
+    id = node.inputs[0]!
+  }
+  const [queries, keys] = [builder.value(left.inputs[0]!), builder.value(id)]
+  if (!sameShape(keys.shape, a.shape.with(-2, b.shape.at(-1)!))) return undefined
+  return step.add('batchMatmul', [queries, keys], { transposeA: false, transposeB: true, factor: left.attrs.factor * right.attrs.factor })
 }
 
 /** If `value` is the result of a transpose, returns the original and sets `transposeB` instead. */
@@ -76,8 +102,8 @@ function stacked(step: Step, value: Value, leading: Shape): Value {
   return step.broadcast(value, [...leading, ...value.shape.slice(-2)])
 }
 
-function dense(step: Step, matrix: Static): Value {
-  const units = matrix.shape[1] as number
+function dense(step: Step, matrix: Static, isTransposed = false): Value {
+  const units = matrix.shape[isTransposed ? 0 : 1] as number
   const behind = biasBehind(step, units)
   const named = behind?.bias.weight ?? ''
   // The exporter's constant folding may have renamed the matrix, so the name is taken from the bias.
@@ -85,7 +111,7 @@ function dense(step: Step, matrix: Static): Value {
   if (isNamed) step.hint = layerOfParameter(named)
   const x = step.value(0)
   const name = isNamed && named.endsWith('bias') ? usableName(named.replace(/bias$/, 'weight')) : undefined
-  const { value, transposeB } = weightOf(step, matrix, false, name)
+  const { value, transposeB } = weightOf(step, matrix, isTransposed, name)
   const inputs = [asRows(step, x), value]
   if (behind !== undefined) inputs.push(step.network.parameter(behind.bias, 'bias', step.layer))
   const product = step.add('matmul', inputs, { transposeA: false, transposeB })

@@ -10,7 +10,15 @@ export const batchNormalization: Reader = (step) => {
   if (attributes.int('training_mode', 0) === 1)
     throw step.fault('is in training mode', 'training_mode 0', '1 (export the model for inference: model.eval())')
   const x = step.value(0)
-  const inputs = [x, step.parameter(1, 'gain'), step.parameter(2, 'bias'), step.parameter(3, 'mean'), step.parameter(4, 'variance')]
+  // A batch norm in evaluation mode is frozen on purpose if others are in training mode.
+  const form = { isFrozen: Boolean(step.network.module?.isTraining && step.node.call?.name.endsWith('no_training')) }
+  const inputs = [
+    x,
+    step.parameter(1, 'gain'),
+    step.parameter(2, 'bias'),
+    step.parameter(3, 'mean', form),
+    step.parameter(4, 'variance', form),
+  ]
   const share = 1 - attributes.float('momentum', 0.9)
   // The file stores float32, in which 0.9 is not exact.
   const momentum = Number(share.toFixed(6))
@@ -47,7 +55,9 @@ function inGroups(step: Step, x: Value, groups: number): Value {
 function isIdle(step: Step): boolean {
   const isAll = (input: number, value: number): boolean => {
     const operand = step.operand(input)
-    return isFoldable(operand) && Array.from(operand.data).every((element) => element === value)
+    // The exporter may store the ones and zeros of a group norm together with equal parameters.
+    const isConstant = isFoldable(operand) || (step.node.op === 'InstanceNormalization' && step.node.call?.name === 'group_norm')
+    return isConstant && operand.kind === 'static' && Array.from(operand.data).every((element) => element === value)
   }
   return isAll(1, 1) && isAll(2, 0)
 }

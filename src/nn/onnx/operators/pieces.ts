@@ -1,14 +1,14 @@
 /** Imports operators that slice, concatenate, pad and gather. */
 import type { Value } from '../../graph/builder.ts'
 import { elementCount, isBatchDim } from '../../graph/graph.ts'
-import { progression, splitRanges } from '../fold.ts'
-import { gatherings } from '../gatherings.ts'
-import { axisOf, rangeOf } from '../operand.ts'
+import { limited, progression, splitRanges } from '../fold.ts'
+import { axisOf, known, rangeOf } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
-import { asFloats, requireExact } from './integers.ts'
+import { isInteger, requireExact } from './integers.ts'
 
 export const concat: Reader = (step) => {
-  const given = step.inputs.map((_, i) => step.value(i))
+  const filled = [...step.inputs.keys()].filter((i) => !step.shape(i).includes(0))
+  const given = filled.map((i) => (step.inputs.some(isInteger) ? step.integers(i) : step.value(i)))
   const dim = axisOf(step.attributes.int('axis', 0), given[0]?.shape.length ?? 0)
   const values = given.map((value) => withBatch(step, value, given))
   return values.length === 1 ? (values[0] as Value) : step.add('concat', values, { dim })
@@ -26,6 +26,12 @@ export const slice: Reader = (step) => {
   const [starts, ends] = [step.elements(1), step.elements(2)]
   const axes = step.has(3) ? step.numbers(3) : starts.map((_, i) => i)
   const steps = step.has(4) ? step.numbers(4) : starts.map(() => 1)
+  const isEmpty = axes.some((axis, i) => {
+    const [first, last] = rangeOf(Number(starts[i]), Number(ends[i]), Number(x.shape.at(axis)))
+    return steps[i] === 1 && first >= last
+  })
+  // Graphs have no empty values, but Concat skips them.
+  if (isEmpty && step.onlyUser()?.op === 'Concat') return known('float32', [0], [])
   return axes.reduce((value, axis, i) => {
     const dim = axisOf(axis, x.shape.length)
     const extent = value.shape[dim]
@@ -50,8 +56,8 @@ function strided(step: Step, value: Value, dim: number, start: number, end: numb
   return stride === 1 ? step.slice(value, dim, first, last) : picked(step, value, dim, progression(first, count, stride))
 }
 
-/** The maximum number of slices that one node may become. */
-const mostPieces = 1024
+/** The maximum number of slices that one node may become. The gradient of each has the size of the whole input. */
+const mostPieces = 8
 
 /** Selects these indices along a dimension. Consecutive indices become one slice. */
 export function picked(step: Step, value: Value, dim: number, places: readonly number[]): Value {
@@ -61,9 +67,36 @@ export function picked(step: Step, value: Value, dim: number, places: readonly n
     if (last !== undefined && last[1] === place) last[1] = place + 1
     else runs.push([place, place + 1])
   }
-  if (runs.length > mostPieces) throw step.fault('needs too many slices', `at most ${mostPieces}`, runs.length)
+  // Slices keep integers above 2²⁴ exact.
+  if (runs.length > (value.dtype === 'int32' ? 1024 : mostPieces)) return lookedUp(step, value, dim, places)
   const parts = runs.map(([start, end]) => step.slice(value, dim, start, end))
   return parts.length === 1 ? (parts[0] as Value) : step.add('concat', parts, { dim })
+}
+
+function lookedUp(step: Step, value: Value, dim: number, places: readonly number[]): Value {
+  const size = Number(value.shape[dim])
+  if (size > 2 ** 24) throw step.fault('indexes too many elements', `at most ${2 ** 24}`, size)
+  const outside = places.find((place) => !(place >= 0 && place < size))
+  if (outside !== undefined) throw step.fault('has an index out of range', `0 to ${size - 1}`, outside)
+  const shape = value.shape.map((_, d) => (d === dim ? places.length : 1))
+  const positions = step.broadcast(step.constant(places, shape), value.shape.with(dim, places.length))
+  const found = step.add('takeAlong', [step.asFloats(value), step.add('toInt', [positions], {})], { dim })
+  return value.dtype === 'int32' ? step.add('toInt', [found], {}) : found
+}
+
+/** SequenceAt of SplitToSequence. Inputs: the value, the size of all pieces or of each, and the number of the piece. */
+export const piece: Reader = (step) => {
+  const x = step.value(0)
+  const dim = axisOf(step.attributes.int('axis', 0), x.shape.length)
+  const extent = x.shape[dim]
+  if (typeof extent !== 'number') throw step.fault('splits the batch dimension', 'another axis', dim)
+  const given = step.has(1) ? step.numbers(1) : [1]
+  const sizes = step.has(1) && step.shape(1).length > 0 ? given : new Array<number>(limited(Math.ceil(extent / given[0]!))).fill(given[0]!)
+  const number = step.numbers(2)[0]!
+  const range = splitRanges(extent, sizes.length, sizes).at(number)
+  if (range === undefined) throw step.fault('has an index out of range', `0 to ${sizes.length - 1}`, number)
+  const part = step.slice(x, dim, range[0], Math.min(range[1], extent))
+  return step.has(1) || step.attributes.int('keepdims', 1) === 1 ? part : step.reshape(part, x.shape.toSpliced(dim, 1))
 }
 
 export const split: Reader = (step) => {
@@ -75,11 +108,16 @@ export const split: Reader = (step) => {
   return ranges.map(([start, end]) => step.slice(x, dim, start, end))
 }
 
-/** Pads with zeros. Negative padding crops. */
+/** For each mode of Pad, the position that one outside the input copies. */
+const borders: Readonly<Record<string, (at: number, size: number) => number>> = {
+  edge: (at, size) => Math.min(Math.max(at, 0), size - 1),
+  reflect: (at, size) => size - 1 - Math.abs(size - 1 - Math.abs(at)),
+  wrap: (at, size) => ((at % size) + size) % size,
+}
+
+/** Pads with a number, or with copies of the input. Negative padding crops. */
 export const pad: Reader = (step) => {
-  step.attributes.require('mode', 'constant', ['constant'])
-  if (step.has(2) && step.numbers(2).some((value) => value !== 0))
-    throw step.fault('pads with a non-zero value', 'zeros', step.numbers(2).join(', '))
+  step.attributes.require('mode', 'constant', ['constant', ...Object.keys(borders)])
   const x = step.value(0)
   const pads = step.numbers(1)
   const axes = step.has(3) ? step.numbers(3).map((axis) => axisOf(axis, x.shape.length)) : x.shape.map((_, d) => d)
@@ -90,20 +128,30 @@ export const pad: Reader = (step) => {
     return front + back === 0 ? value : step.slice(value, d, front, Number(extent) - back)
   }, x)
   const [front, back] = [before, after].map((side) => side.map((zeros) => Math.max(0, zeros))) as [number[], number[]]
-  return [...front, ...back].every((zeros) => zeros === 0) ? cut : step.add('pad', [cut], { before: front, after: back })
+  if ([...front, ...back].every((zeros) => zeros === 0)) return cut
+  const padded = step.add('pad', [cut], { before: front, after: back })
+  const border = borders[step.attributes.string('mode', 'constant')]
+  if (border !== undefined) {
+    const sources = (d: number): number[] =>
+      progression(-front[d]!, limited(Number(padded.shape[d])), 1).map((at) => border(at, Number(cut.shape[d])))
+    return cut.shape.reduce((value: Value, size, d) => (size === padded.shape[d] ? value : picked(step, value, d, sources(d))), cut)
+  }
+  if (!step.has(2) || step.shape(2).includes(0) || step.scalar(2) === 0) return padded
+  const inside = cut.shape.map((size, d) => (size === padded.shape[d] ? 1 : size))
+  return step.add('select', [step.add('pad', [step.filled(1, inside)], { before: front, after: back }), padded, step.floats(2)], {})
 }
 
 /** An embedding lookup if the indices are computed, or a selection if they are constant. */
 export const gather: Reader = (step) => {
   const indices = step.operand(1)
   const axis = step.attributes.int('axis', 0)
-  if (indices.kind === 'computed') return rowsOf(step, indices.value, axis)
+  if (indices.kind === 'computed') return rowsOf(step, step.integers(1), axis)
   const x = step.operand(0).kind === 'static' ? step.parameter(0, 'table') : step.value(0)
   const dim = axisOf(axis, x.shape.length)
   const extent = x.shape[dim]
   if (typeof extent !== 'number') throw step.fault('indexes the batch dimension', 'another axis', dim)
   const places = step.numbers(1).map((index) => axisOf(index, extent))
-  const isTable = dim === 0 && x.shape.length === 2 && indices.shape.length > 0
+  const isTable = dim === 0 && x.shape.length === 2 && indices.shape.length > 0 && x.dtype === 'float32' && !isBatchDim(x.shape[1])
   const isRun = places.every((place, i) => i === 0 || place === (places[i - 1] as number) + 1)
   if (isTable && !isRun) {
     const numbers = step.add('constant', [], { values: places, shape: indices.shape, dtype: 'int32' })
@@ -113,39 +161,9 @@ export const gather: Reader = (step) => {
   return step.reshape(chosen, [...x.shape.slice(0, dim), ...indices.shape, ...x.shape.slice(dim + 1)])
 }
 
-/** GatherElements and GatherND of a value without a batch dimension, such as a parameter. `RowIndices` reads the other cases. */
-export const gatherEach: Reader = (step) => {
-  const [x, indices] = [step.value(0), step.operand(1)]
-  if (indices.kind === 'computed') return lookedUp(step, x, indices.value)
-  const from = step.extents(x, 0)
-  const { shape, places } = gatherings[step.node.op]!(from, indices, step.attributes)
-  return step.reshape(picked(step, step.reshape(x, [elementCount(from)]), 0, places), shape)
-}
-
-/** GatherElements with computed indices is an embedding if every row reads the same vector, such as the token types of RoBERTa. */
-function lookedUp(step: Step, x: Value, indices: Value): Value {
-  const { builder } = step.network
-  const floats = asFloats(step, x)
-  const node = builder.node(floats.id)
-  const vector = node?.op === 'broadcastTo' ? builder.value(node.inputs[0]!) : floats
-  const length = x.shape.at(-1)
-  const isAlongVector = step.node.op === 'GatherElements' && axisOf(step.attributes.int('axis', 0), x.shape.length) === x.shape.length - 1
-  if (
-    !isAlongVector ||
-    typeof length !== 'number' ||
-    vector.shape.at(-1) !== length ||
-    vector.shape.slice(0, -1).some((extent) => extent !== 1)
-  )
-    throw step.fault('computes its indices at run time', 'constant indices, or the same vector for all rows', 'computed ones')
-  const found = step.reshape(step.add('embedding', [step.reshape(vector, [length, 1]), indices], {}), indices.shape)
-  return x.dtype === 'int32' ? step.add('toInt', [found], {}) : found
-}
-
-function rowsOf(step: Step, given: Value, axis: number): Value {
+function rowsOf(step: Step, indices: Value, axis: number): Value {
   const rank = step.shape(0).length
   if (axisOf(axis, rank) !== 0) throw step.fault('gathers along an unsupported axis', 'axis 0', axis)
-  // The graph holds some integers as floats, such as the zeros of ConstantOfShape that stand for token types.
-  const indices = given.dtype === 'int32' ? given : step.add('toInt', [given], {})
   const source = step.operand(0)
   // A table of integers or of bool must not be trained.
   const isFixed = source.kind === 'static' && source.dtype !== 'float32'

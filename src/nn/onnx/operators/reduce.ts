@@ -5,6 +5,7 @@ import { axisOf } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { negative } from './activations.ts'
+import { alsoForIntegers } from './integers.ts'
 
 /** The dimensions that a node reduces, in ascending order. */
 function dimsOf(step: Step, rank: number): readonly number[] {
@@ -32,12 +33,26 @@ function reduction(
   }
 }
 
+/** log Σ eˣ. It subtracts the maximum first, so that nothing overflows. */
+const logSumExp: Reader = (step) => {
+  const x = step.value(0)
+  const dims = dimsOf(step, x.shape.length)
+  const largest = step.add('stopGradient', [step.add('reduceMax', [x], { dims })], {})
+  const kept = x.shape.map((extent, d) => (dims.includes(d) ? 1 : extent))
+  return reduction(
+    'reduceSum',
+    () => step.add('exp', [step.add('sub', [x, step.reshape(largest, kept)], {})], {}),
+    (_, sum) => step.add('add', [step.add('log', [sum], {}), step.reshape(largest, sum.shape)], {}),
+  )(step)
+}
+
 /** Readers of the reductions, by operator. */
 export const reductions: Readonly<Record<string, Reader>> = {
-  ReduceSum: reduction('reduceSum'),
+  ReduceSum: alsoForIntegers(reduction('reduceSum'), 1),
   ReduceMean: reduction('reduceMean'),
-  ReduceMax: reduction('reduceMax'),
-  ReduceMin: reduction('reduceMax', negative, negative),
+  ReduceMax: alsoForIntegers(reduction('reduceMax'), 1),
+  ReduceMin: alsoForIntegers(reduction('reduceMax', negative, negative), 1),
+  ReduceLogSumExp: logSumExp,
   ReduceSumSquare: reduction('reduceSum', (step, x) => step.add('square', [x], {})),
   ReduceL1: reduction('reduceSum', (step, x) => step.add('abs', [x], {})),
   ReduceL2: reduction(

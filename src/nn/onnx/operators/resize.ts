@@ -1,12 +1,14 @@
 /** Converts the ONNX operators Resize and Upsample. */
 import type { Value } from '../../graph/builder.ts'
-import { elementCount, formatShape, isBatchDim } from '../../graph/graph.ts'
+import { type Dim, elementCount, formatShape, isBatchDim } from '../../graph/graph.ts'
+import { limited } from '../fold.ts'
 import { axisOf, known } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 import { alongDim } from './matmul.ts'
+import { picked } from './pieces.ts'
 import { asImage, fromImage } from './window.ts'
 
-/** Linear or cubic interpolation, or nearest-neighbour upsampling by integer factors. */
+/** Linear or cubic interpolation, or nearest neighbours. */
 export const resize: Reader = (step) => {
   const x = step.value(0)
   step.attributes.require('mode', 'nearest', step.node.op === 'Resize' ? ['nearest', 'linear', 'cubic'] : ['nearest'])
@@ -15,10 +17,10 @@ export const resize: Reader = (step) => {
   const keepsShape = x.shape.every((size, d) => (isBatchDim(size) ? scales[d] === 1 : resized(size, scales[d]!) === size))
   if (keepsShape && step.attributes.string('coordinate_transformation_mode', '') !== 'tf_crop_and_resize') return x
   if (step.attributes.string('mode', 'nearest') !== 'nearest') return interpolated(step, x, scales)
-  if (scales.slice(0, 2).some((factor) => factor !== 1) || scales.some((factor) => !Number.isInteger(factor) || factor < 1)) {
-    throw step.fault('has unsupported scales', 'integer factors for the spatial dimensions', `[${scales.join(', ')}]`)
-  }
-  if (step.node.op === 'Resize') requireCopies(step, x.shape.slice(2).map(Number), scales.slice(2))
+  const sources = scales.map((factor, d) => (factor === 1 ? undefined : nearestPixels(step, x.shape[d]!, factor)))
+  const repeats = (factor: number, d: number): boolean =>
+    sources[d]?.every((pixel, at) => d >= 2 && Number.isInteger(factor) && pixel === Math.floor(at / factor)) ?? true
+  if (!scales.every(repeats)) return sources.reduce((value, pixels, dim) => (pixels ? picked(step, value, dim, pixels) : value), x)
   const image = asImage(step, x)
   const isLine = x.shape.length === 3
   const factor = isLine ? [1, ...scales.slice(2)] : scales.slice(2)
@@ -32,22 +34,17 @@ const roundings: Readonly<Record<string, (place: number) => number>> = {
   ceil: Math.ceil,
 }
 
-/** Rejects the combinations of modes that do not repeat every pixel equally often. */
-function requireCopies(step: Step, sizes: readonly number[], factors: readonly number[]): void {
-  const way = step.attributes.string('coordinate_transformation_mode', 'half_pixel')
-  const rounding = step.attributes.string('nearest_mode', 'round_prefer_floor')
-  const [place, round] = [places[way], roundings[rounding]]
-  const isCopied = sizes.every((size, d) => {
-    const factor = factors[d] as number
-    const nearest = (at: number): number => Math.min(Math.max(round?.(place?.(at, factor, size) ?? 0) ?? 0, 0), size - 1)
-    return Array.from({ length: size * factor }, (_, at) => nearest(at)).every((pixel, at) => pixel === Math.floor(at / factor))
-  })
-  if (place !== undefined && round !== undefined && isCopied) return
-  throw step.fault(
-    'has unsupported modes',
-    'modes that repeat all pixels equally, such as asymmetric with floor',
-    `${way} with ${rounding}`,
-  )
+/** For each pixel of the result along one dimension, the pixel that it copies. */
+function nearestPixels(step: Step, size: Dim, factor: number): number[] {
+  const { attributes, node } = step
+  if (isBatchDim(size) || !(resized(size, factor) >= 1)) throw step.fault('has unsupported scales', 'a result with all rows', factor)
+  const [way, rounding] = node.op === 'Upsample' ? ['asymmetric', 'floor'] : ['half_pixel', 'round_prefer_floor']
+  attributes.require('coordinate_transformation_mode', way, Object.keys(places))
+  attributes.require('nearest_mode', rounding, Object.keys(roundings))
+  const place = places[attributes.string('coordinate_transformation_mode', way)]!
+  const round = roundings[attributes.string('nearest_mode', rounding)]!
+  const nearest = (at: number): number => Math.min(Math.max(round(Math.fround(place(at, factor, size))), 0), size - 1)
+  return Array.from({ length: limited(resized(size, factor)) }, (_, at) => nearest(at))
 }
 
 /** The factor for each dimension of x. */

@@ -7,6 +7,7 @@ import { basename, dirname, join, relative } from 'node:path'
 import { DataError } from '../../../base/errors.ts'
 import { requireIntactOnnx } from '../../../base/files/onnx-checksum.ts'
 import { onnx } from '../../../base/files/onnx-proto.ts'
+import { keepNotes } from '../../onnx/notes.ts'
 import type { ReadExternal } from '../../onnx/options.ts'
 import { type ModelProto, notOnnx } from '../../onnx/proto.ts'
 
@@ -82,6 +83,7 @@ function decodeMessage(file: RangeFile, part: 'head' | 'all'): ModelProto {
 function decodeGraph(file: RangeFile, range: Range): InstanceType<typeof onnx.GraphProto> {
   const { chosen: tensors, rest } = split(file, range, initializerField)
   const graph = onnx.GraphProto.decode(rest)
+  keepNotes(graph, rest)
   graph.initializer = tensors.map((own) => {
     const { chosen, rest: description } = split(file, own, rawDataField)
     const tensor = onnx.TensorProto.decode(description)
