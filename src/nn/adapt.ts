@@ -14,6 +14,7 @@ import { initialise } from './initialise.ts'
 import { type InputShapes, Model } from './model.ts'
 import { init, parameterLength, type ParameterSpec } from './parameter.ts'
 import type { Weighted } from './replace-head.ts'
+import { derivedFrom } from '../base/memory/mapped.ts'
 
 /** Options of {@link adapt}. */
 export interface AdaptOptions {
@@ -256,5 +257,5 @@ function plusProduct(
     }
     result.set(sums, row * columns)
   }
-  return result
+  return derivedFrom(weight, result)
 }

@@ -6,20 +6,20 @@ import { u, z } from '../base/rng.ts'
 const manyValues = 16_384
 const unit = 2 ** -32
 
-/** values[j] = limit · (2 · u(seed, stream, row, j) − 1). */
-export function drawUniforms(seed: number, stream: number, row: number, limit: number, values: Float32Array): void {
-  if (values.length < manyValues) for (let j = 0; j < values.length; j++) values[j] = limit * (2 * u(seed, stream, row, j) - 1)
-  else
-    forEachWords(seed, stream, row, values.length, (words, start) => {
-      for (let i = 0; i < words.length; i++) values[start + i] = limit * (2 * (((words[i] as number) + 0.5) * unit) - 1)
-    })
+/** values[j] = limit · (2 · u(seed, stream, row, j) − 1), at least for j ≥ first. */
+export function drawUniforms(seed: number, stream: number, row: number, limit: number, values: Float32Array, first = 0): void {
+  const scale = (words: Uint32Array, start: number): void => {
+    for (let i = 0; i < words.length; i++) values[start + i] = limit * (2 * (((words[i] as number) + 0.5) * unit) - 1)
+  }
+  if (values.length < manyValues) for (let j = first; j < values.length; j++) values[j] = limit * (2 * u(seed, stream, row, j) - 1)
+  else forEachWords(seed, stream, row, values.length, scale, first)
 }
 
-/** values[j] = std · z(seed, stream, row, j). */
-export function drawNormals(seed: number, stream: number, row: number, std: number, values: Float32Array): void {
+/** values[j] = std · z(seed, stream, row, j), at least for j ≥ first. */
+export function drawNormals(seed: number, stream: number, row: number, std: number, values: Float32Array, first = 0): void {
   const exact = (j: number): number => std * z(seed, stream, row, j)
   const paired = values.length < manyValues ? 0 : values.length - (values.length % 2)
-  if (paired > 0) forEachWords(seed, stream, row, paired, (words, start) => boxMuller(words, std, values, start, exact))
+  if (paired > 0) forEachWords(seed, stream, row, paired, (words, start) => boxMuller(words, std, values, start, exact), first)
   for (let j = paired; j < values.length; j++) values[j] = exact(j)
 }
 

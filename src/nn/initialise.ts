@@ -22,14 +22,24 @@ export function initialise(specs: readonly ParameterSpec[], seed: number, write:
   })
 }
 
-/** Writes the initial values of one parameter. @param row - Index of the parameter in the model */
-export function initialiseOne(spec: ParameterSpec, row: number, seed: number, values: Float32Array): void {
+/**
+ * Writes the initial values of one parameter.
+ * @param row - Index of the parameter in the model
+ * @param span - The only elements that the caller needs (default: all)
+ */
+export function initialiseOne(
+  spec: ParameterSpec,
+  row: number,
+  seed: number,
+  values: Float32Array,
+  [start, end]: readonly [number, number] = [0, values.length],
+): void {
   const length = parameterLength(spec)
   if (values.length !== length) {
     throw new ShapeError(`initialise: the array for ${spec.name} has the wrong length — expected ${length}, got ${values.length}`)
   }
-  const uniform = (limit: number) => drawUniforms(seed, initialisationStream, row, limit, values)
-  const normal = (std: number) => drawNormals(seed, initialisationStream, row, std, values)
+  const uniform = (limit: number) => drawUniforms(seed, initialisationStream, row, limit, values.subarray(0, end), start)
+  const normal = (std: number) => drawNormals(seed, initialisationStream, row, std, values.subarray(0, end), start)
   const { init } = spec
   switch (init.kind) {
     case 'glorot-uniform': {

@@ -4,11 +4,12 @@ import { TrainedModel } from '../nn/inference/trained-model.ts'
 import type { F32 } from '../base/memory/dtype.ts'
 import { isBetter } from '../nn/metrics.ts'
 import type { RunRecord } from '../engine/records/record.ts'
-import { readBest } from '../engine/checkpoint/checkpoint.ts'
+import { readBest, readBestScore } from '../engine/checkpoint/checkpoint.ts'
 import type { TrainJob } from '../engine/job/job.ts'
 import type { RankResult } from '../engine/job/rank-result.ts'
 import { putTogether } from '../engine/sharding/parameter-shard.ts'
 import type { TrainPlan } from './prepare/train-plan.ts'
+import type { StoredWeights } from './launch/stored-weights.ts'
 
 /** The last score. */
 export interface FinalScore {
@@ -61,6 +62,13 @@ export function assembleModel(plan: TrainPlan, results: Results, parametersOf: (
   return modelWith(plan, ({ offset, length }) => flat[plan.table.origin ? 'subarray' : 'slice'](offset, offset + length))
 }
 
+/** The model after the last step. */
+export function lastModel(plan: TrainPlan, results: Results, stored: StoredWeights | undefined): TrainedModel {
+  return stored ? modelOf(plan, stored.take('trained')) : assembleModel(plan, results, ({ parameters }) => parameters)
+}
+
+const modelOf = (plan: TrainPlan, values: TrainedModel['values']): TrainedModel => modelWith(plan, ({ name }) => values[name]!)
+
 /** The layout may also contain parameters of the system, which do not belong to the model. */
 function modelWith(
   { job, whole: model, table }: TrainPlan,
@@ -72,11 +80,13 @@ function modelWith(
 }
 
 /** For `keepBest`. After a resume, the file may be better than the workers' result, if it was written after the last checkpoint. */
-export function bestModel(plan: TrainPlan, results: Results): TrainRun['best'] {
+export function bestModel(plan: TrainPlan, results: Results, stored: StoredWeights | undefined): TrainRun['best'] {
   const { keepBest, checkpoint, metric } = plan.job
   const inMemory = results.includes(undefined) ? undefined : results[0]?.best
-  const onDisk = keepBest && checkpoint ? readBest(checkpoint.dir) : undefined
+  const onDisk = keepBest && checkpoint ? readBestScore(checkpoint.dir) : undefined
   if (onDisk && (inMemory === undefined || isBetter(metric, onDisk.metric, inMemory.metric)))
-    return { step: onDisk.step, metric: onDisk.metric, model: modelWith(plan, ({ name }) => onDisk.tensors[name]?.values as Float32Array) }
-  return inMemory && { step: inMemory.step, metric: inMemory.metric, model: assembleModel(plan, results, ({ best }) => best?.parameters) }
+    return { ...onDisk, model: modelOf(plan, readBest(checkpoint!.dir)) }
+  if (inMemory === undefined) return undefined
+  const model = stored ? modelOf(plan, stored.take('best')) : assembleModel(plan, results, ({ best }) => best?.parameters)
+  return { step: inMemory.step, metric: inMemory.metric, model }
 }

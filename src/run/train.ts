@@ -33,9 +33,10 @@ import { planTraining, prepareModelAndRows, recipeOf, type TrainPlan } from './p
 import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
-import { assembleModel, bestModel, type TrainRun, trainRunOf } from './train-result.ts'
+import { bestModel, lastModel, type TrainRun, trainRunOf } from './train-result.ts'
 import { keepPrepared, shareOutPasses } from './prepare/use-workers.ts'
 import { choosesOnHosts } from '../fabric/host-choice.ts'
+import { StoredWeights } from './launch/stored-weights.ts'
 
 export type { TrainRun }
 
@@ -72,6 +73,7 @@ function withBatchLimit(spec: TrainSpec): TrainSpec & AutoOptions {
 }
 
 async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepareModelAndRows>, options: RunOptions): Promise<TrainRun> {
+  let stored: StoredWeights | undefined
   const planJob: PlanJob<TrainPlan & JobPlan> = async (placement, first) => {
     // The default system depends on the number of workers, which may change.
     const system = first?.system ?? spec.system ?? ((spec.hostsFrom ?? spec.minWorkers) === undefined ? undefined : 'bsp')
@@ -85,12 +87,13 @@ async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepar
     backendAhead(plan.spread)
     const { driver, precision } = driverPlan
     const recorded = { ...described.options, driver, ...(precision && { precision }), ...(spec.costs && { costs: job.costs }) }
-    return { ...plan, job, described: { ...described, options: recorded } }
+    stored ??= StoredWeights.of(job, plan.spread)
+    return { ...plan, job: stored?.placedIn(job) ?? job, stored, described: { ...described, options: recorded } }
   }
   const models: Models = {}
-  const modelsOf: ModelsOf<TrainPlan> = (results, hasFailed, plan) => {
-    if (!hasFailed) models.model = assembleModel(plan, results, ({ parameters }) => parameters)
-    const best = bestModel(plan, results)
+  const modelsOf: ModelsOf<TrainPlan & JobPlan> = (results, hasFailed, plan) => {
+    if (!hasFailed) models.model = lastModel(plan, results, plan.stored)
+    const best = bestModel(plan, results, plan.stored)
     if (best) models.best = best
     return { 'model.onnx': models.model, 'best.onnx': models.best?.model }
   }
@@ -134,7 +137,7 @@ export async function describeTraining(
   plan = planTraining(spec),
 ): Promise<{ readonly plan: TrainPlan; readonly described: Described }> {
   const { model, spread, data } = plan
-  // This check comes first, because `expectedBytesPerStep` allocates memory of the size of the model.
+  // This check comes first, because `expectedBytesPerStep` reserves address space for the arrays of a worker.
   requireModelFits(plan)
   const { job, ...memory } = planMemory({
     job: plan.job,
@@ -190,7 +193,7 @@ function requireModelFits({ job, spread, model }: TrainPlan): void {
   if (perProcess > maximumSegmentBytes) {
     const ranks = spread.threadsPerProcess === 1 ? 'one worker' : `${spread.threadsPerProcess} workers in one process`
     throw new MemoryError(
-      `memory: ${model.name} is too large for ${ranks} — expected at most ${formatBytes(maximumSegmentBytes)} of parameters, gradients and optimiser state, got ${formatBytes(perProcess)} (use a smaller model${spread.threadsPerProcess === 1 ? '' : ', or fewer workers per process'})`,
+      `memory: ${model.name} is too large for ${ranks} — expected at most ${formatBytes(maximumSegmentBytes)} of parameters, gradients and optimiser state, got ${formatBytes(perProcess)} (use a smaller model${spread.threadsPerProcess === 1 ? '' : ', or fewer workers per process'}, or split it over more processes with system fsdp and fabric mpi)`,
       { askedBytes: perProcess, freeBytes: maximumSegmentBytes },
     )
   }

@@ -5,6 +5,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { mostAtOnce } from './replace-file.ts'
+import { pieceBytes, piecesOf } from '../memory/mapped.ts'
 
 /** The bytes before the digits, as Latin-1 text, and their offset. */
 export interface ChecksumMark {
@@ -27,9 +28,6 @@ export const blankDigits = '00000000'
 /** The reason in the error for a file whose checksum is wrong. */
 export const changedBytes = 'its checksum shows that bytes have changed since it was written'
 
-/** A piece of this size stays in the processor's cache. */
-const pieceBytes = 2 ** 18
-
 /** The offset of the digits. */
 export const digitsAt = ({ at, text }: ChecksumMark): number => at + text.length
 
@@ -38,8 +36,7 @@ export const digitsOf = (checksum: number): string => checksum.toString(16).padS
 /** @param before - The checksum of the bytes before these parts */
 export function checksumOf(parts: readonly Uint8Array[], before = 0): number {
   let checksum = before
-  for (const part of parts)
-    for (let at = 0; at < part.length; at += mostAtOnce) checksum = crc32(part.subarray(at, at + mostAtOnce), checksum)
+  for (const part of parts) for (const piece of piecesOf(part, mostAtOnce)) checksum = crc32(piece, checksum)
   return checksum
 }
 

@@ -18,6 +18,7 @@ import { threadId } from 'node:worker_threads'
 import { beforeExitNow } from '../before-exit.ts'
 import { isSameFile, requireLocalPath } from './local-path.ts'
 import { ConfigError, StorageError, type TuttiError } from '../errors.ts'
+import { piecesOf } from '../memory/mapped.ts'
 
 /** Creates a folder and its parents one by one. Node's recursive `mkdirSync` hangs if the system answers ENOENT, as it does in /proc. */
 export function makeFolder(dir: string): void {
@@ -141,7 +142,7 @@ export class Replacement {
   /** @throws {StorageError} if the disk is full */
   write(part: Uint8Array): void {
     this.#attempt(() => {
-      for (let at = 0; at < part.length; ) at += writeSync(this.#file as number, part, at, Math.min(part.length - at, mostAtOnce))
+      for (const piece of piecesOf(part, mostAtOnce)) for (let at = 0; at < piece.length; ) at += writeSync(this.#file as number, piece, at)
     })
   }
 

@@ -102,10 +102,16 @@ export function formsOf(tensors: Tensors): Record<string, TensorForm> {
 
 /** Encodes tensors and string metadata. */
 export function encodeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uint8Array {
-  const parts = [safetensorsHead(formsOf(tensors), metadata), ...Object.values(tensors).map(({ values }) => bytesOf(values))]
-  const bytes = concatenate(Uint8Array, parts)
-  fillChecksum([bytes], safetensorsMark)
-  return bytes
+  return concatenate(Uint8Array, safetensorsParts(tensors, metadata))
+}
+
+/** The file of {@link encodeSafetensors} in parts, without a copy of the tensors. */
+export function safetensorsParts(tensors: Tensors, metadata: Metadata = {}): Uint8Array[] {
+  // A tensor may compute its values in a getter, so they are read once.
+  const plain = Object.fromEntries(Object.entries(tensors).map(([name, { shape, values }]) => [name, { shape, values }]))
+  const parts = [safetensorsHead(formsOf(plain), metadata), ...Object.values(plain).map(({ values }) => bytesOf(values))]
+  fillChecksum(parts, safetensorsMark)
+  return parts
 }
 
 /** Decodes the bytes of a file. @throws {CheckpointError} naming `path` if they are incomplete */
@@ -184,12 +190,16 @@ export class SafetensorsReader {
     return { shape: place.shape, values }
   }
 
-  /** Reads a tensor into `into` if their lengths match. @returns the length of the tensor in the file */
-  readInto(name: string, into: NumericArray): number {
+  /**
+   * Reads a tensor into `into` if their lengths match.
+   * @param span - The only elements that the caller needs (default: all)
+   * @returns the length of the tensor in the file
+   */
+  readInto(name: string, into: NumericArray, [start, end]: readonly [number, number] = [0, into.length]): number {
     this.verify()
     const { at, dtype, length } = this.#places.get(name) ?? { at: 0, dtype: undefined, length: 0 }
     if (length !== into.length || dtype === undefined) return length
-    if (dtype === dtypeOf(into)) this.#source.copy(at, bytesOf(into))
+    if (dtype === dtypeOf(into)) this.#source.copy(at + start * into.BYTES_PER_ELEMENT, bytesOf(into.subarray(start, end)))
     else into.set(this.read(name)!.values as Float32Array)
     return length
   }

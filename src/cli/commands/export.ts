@@ -115,11 +115,11 @@ async function convert({ model, values, table }: TrainedModel, target: string, f
   const { saveOnnx } = await import('../../nn/inference/save-onnx.ts')
   const parameters = Object.values(values).reduce((sum, array) => sum + array.length, 0)
   if (format === '.onnx') return { bytes: saveOnnx(target, model, values, table), parameters }
-  const { encodeSafetensors } = await import('../../base/files/safetensors.ts')
+  const { safetensorsParts } = await import('../../base/files/safetensors.ts')
   const { namedTensors } = await import('../../nn/tensor-names.ts')
-  const tensors = namedTensors(model, values, names) as Parameters<typeof encodeSafetensors>[0]
+  const tensors = namedTensors(model, values, names) as Parameters<typeof safetensorsParts>[0]
   // PyTorch's loader requires the field `format`. Its tensors have the same layout as tutti's.
-  const bytes = encodeSafetensors(tensors, { format: 'pt', model: model.name })
-  replaceFile(target, bytes)
-  return { bytes: bytes.byteLength, parameters }
+  const parts = safetensorsParts(tensors, { format: 'pt', model: model.name })
+  replaceFile(target, parts)
+  return { bytes: parts.reduce((sum, { length }) => sum + length, 0), parameters }
 }

@@ -57,13 +57,11 @@ export class ScratchFile {
   }
 
   /** Opens the file of another process for reading. Undefined if that process is on another host, or if this is not Linux. */
-  static open({ name, pid, fd }: ScratchRef): ScratchFile | undefined {
-    const path = `/proc/${pid}/fd/${fd}`
-    try {
-      return ScratchFile.named(name) ?? (readlinkSync(path).includes(name) ? new ScratchFile(name, openSync(path, 'r')) : undefined)
-    } catch {
-      return undefined
-    }
+  static open(ref: ScratchRef): ScratchFile | undefined {
+    const known = ScratchFile.named(ref.name)
+    if (known) return known
+    const fd = openScratch(ref, 'r')
+    return fd === undefined ? undefined : new ScratchFile(ref.name, fd)
   }
 
   /** @param position - In bytes (default: the end of the file) @throws {MemoryError} if the disk is full */
@@ -95,6 +93,16 @@ export class ScratchFile {
     if (!unused.unregister(this)) return
     made.delete(this.ref.name)
     closeSync(this.ref.fd)
+  }
+}
+
+/** Like {@link ScratchFile.open}, but returns a new file descriptor, which the caller closes. */
+export function openScratch({ name, pid, fd }: ScratchRef, flags: 'r' | 'r+'): number | undefined {
+  const path = `/proc/${pid}/fd/${fd}`
+  try {
+    return readlinkSync(path).includes(name) ? openSync(path, flags) : undefined
+  } catch {
+    return undefined
   }
 }
 

@@ -40,15 +40,19 @@ export function fillNormals(seed: number, stream: number, row: number, count: nu
   }
 }
 
-/** Calls `use` with consecutive parts of word(seed, stream, row, j) for j < count. Each part is overwritten by the next. */
+/**
+ * Calls `use` with consecutive parts of word(seed, stream, row, j) for j < count. Each part is overwritten by the next.
+ * @param first - The parts that end before this word are skipped
+ */
 export function forEachWords(
   seed: number,
   stream: number,
   row: number,
   count: number,
   use: (words: Uint32Array, start: number) => void,
+  first = 0,
 ): void {
-  for (let start = 0; start < count; start += chunkWords) {
+  for (let start = first - (first % chunkWords); start < count; start += chunkWords) {
     const length = Math.min(chunkWords, count - start)
     use(wordsOf(seed, stream, row, start, length).subarray(0, length), start)
   }

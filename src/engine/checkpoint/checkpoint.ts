@@ -21,6 +21,7 @@ import {
 } from '../../base/files/safetensors.ts'
 import { upTo } from '../../base/up-to.ts'
 import { filesOf, readWhole, writeWhole } from './folder-files.ts'
+import { DiskArrays } from '../../data/disk/disk-arrays.ts'
 
 /** The version of the file format. Other versions are rejected. */
 const checkpointVersion = 1
@@ -95,14 +96,21 @@ export function beginBest(dir: string, { step, metric }: BestScore, forms: Reado
   return new SafetensorsWriter(create(dir, bestFile), forms, { step: String(step), metric: String(metric) })
 }
 
-/** The best parameters that a run has written; undefined if there are none. */
-export function readBest(dir: string): (BestScore & { readonly tensors: Tensors }) | undefined {
-  const score = readBestScore(dir)
+/** The parameters that belong to {@link readBestScore}. Those of a large model stay on the disk. */
+export function readBest(dir: string): Record<string, Float32Array> {
   const path = join(dir, bestFile)
-  return score && { ...score, tensors: readSafetensors(path, filesOf(dir).open(path)).tensors }
+  const source = filesOf(dir).open(path)
+  using file = openSafetensors(path, source)
+  const disk = DiskArrays.forModel(source.size)
+  return Object.fromEntries(
+    file.names.map((name) => {
+      const values = file.read(name)!.values as Float32Array
+      return [name, disk?.keep(values) ?? values]
+    }),
+  )
 }
 
-/** The score of {@link readBest}. */
+/** The score of the best parameters that a run has written; undefined if there are none. */
 export function readBestScore(dir: string): BestScore | undefined {
   const path = join(dir, bestFile)
   if (!has(dir, bestFile)) return undefined

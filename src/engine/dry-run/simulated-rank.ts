@@ -2,7 +2,7 @@ import type { AllReduceAlgorithm, Communicator, Request } from '../../fabric/com
 import type { RankTask, Transfer } from '../../fabric/launch.ts'
 import type { VirtualGroup } from '../../fabric/virtual/virtual-group.ts'
 import type { TrafficCounter } from '../../fabric/wrappers/counting.ts'
-import type { DType, NumericArray } from '../../base/memory/dtype.ts'
+import type { DType, F32, NumericArray } from '../../base/memory/dtype.ts'
 import { frameRows } from '../buffers/buffers.ts'
 import { formOf } from '../exchange/coded-sum.ts'
 import type { CodecSpec } from '../compression/table.ts'
@@ -90,6 +90,11 @@ export class SimulatedRank implements Machine, TimedRank {
     const { start, end } = exchangedRange(this.job.layout, bucket)
     const length = this.#values.get(name)?.[1] ?? end - start
     return new Float32Array(this.#world.memory(4 * length), 0, length)
+  }
+
+  flat(): F32 {
+    const { wholeLength } = this.job.layout
+    return new Float32Array(this.#world.memory(4 * wholeLength), 0, wholeLength)
   }
 
   *#carryCodes(comm: Communicator, spec: CodecSpec, algorithm: AllReduceAlgorithm): RankTask {

@@ -16,6 +16,7 @@ import type { ParameterLayout } from '../parameters/layout.ts'
 import type { Program } from '../program/program.ts'
 import type { RowPlan } from '../rows/row-plan.ts'
 import type { ScoringUnit } from '../sharding/scoring-units.ts'
+import type { ScratchRef } from '../../data/disk/scratch-file.ts'
 
 /** How workers get a dataset: by reference if every process can read it, otherwise by value. */
 export type DataReference =
@@ -136,7 +137,17 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly driverPlan: DriverPlan
   /** Initial parameter values, by name (default: random, from the seed). */
   readonly initial?: Readonly<Record<string, Float32Array>>
+  /** For a large model: where the ranks read the initial values that `initial` lacks, and where they write their results. */
+  readonly stored?: { readonly initial: WeightPlaces; readonly trained: WeightPlaces; readonly best?: WeightPlaces }
 }
+
+/** The position of a parameter in a scratch file of the driver, in bytes. */
+export interface WeightPlace {
+  readonly file: ScratchRef
+  readonly at: number
+}
+
+export type WeightPlaces = Readonly<Record<string, WeightPlace>>
 
 /** The file from which workers load code: a file of this package below `systems/`, or a file of the user. */
 export type CodeReference =

@@ -23,10 +23,10 @@ export interface RankResult {
   readonly staleness?: Readonly<Record<number, number>>
   /** The number of blocks that steps have read, if tables are on disk. */
   readonly blockReads?: number
-  /** The flat parameters. Rank 0 returns them; for a sharded model, every rank returns its shard (see `putTogether`). */
+  /** The flat parameters of rank 0, or the shard of each rank (see `putTogether`). Absent if the job has `stored`. */
   readonly parameters?: F32
   /** The parameters with the best score, with `keepBest`. */
-  readonly best?: { readonly step: number; readonly metric: number; readonly parameters: F32 }
+  readonly best?: { readonly step: number; readonly metric: number; readonly parameters?: F32 }
   /** The learned state of a classical system. Only rank 0 returns it. */
   readonly state?: Readonly<Record<string, NamedTensor>>
   readonly facts?: RoleFacts

@@ -1,7 +1,7 @@
 /**
  * The parameters that each rank holds of a sharded model: those that its subgraphs read, whole or in part. Every rank has its own layout
  * for them. Evaluations and checkpoints need the whole model, so they assemble a few parameters at a time: every rank writes its parts into
- * a zeroed buffer, and an all-reduce sums it. The driver assembles the final model.
+ * a zeroed buffer, and an all-reduce sums it. The final model is assembled by the driver, or in its scratch file.
  */
 import type { Communicator } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
@@ -138,12 +138,36 @@ export class ParameterShard {
     return this.#ownParts.get(name)?.from.length ?? 0
   }
 
+  /** The shortest range of a whole parameter that contains this rank's part. It is empty if the rank has none. */
+  spanOf(name: string): readonly [start: number, end: number] {
+    let [start, end] = [0, 0]
+    this.#eachBlockOf(name, (at, _, length) => {
+      if (end === 0) start = at
+      end = at + length
+    })
+    return [start, end]
+  }
+
+  #eachBlockOf(name: string, visit: Parameters<typeof eachBlock>[1]): void {
+    const each = this.#ownParts.get(name)
+    if (each) eachBlock({ ...each, from: { ...each.from, offset: 0 } }, visit)
+  }
+
+  /** Visits the blocks that this rank contributes to a parameter. @param room - Scratch that can hold any one parameter */
+  eachOwnBlock(name: string, own: F32, room: F32, visit: (first: number, values: F32) => void): void {
+    if (!this.#ownParts.get(name)?.isFirst) return
+    const table = this.tables.get(name)
+    this.#eachBlockOf(name, (at, mine, length) => {
+      const values = table ? room.subarray(0, length) : own.subarray(mine, mine + length)
+      table?.read(own, values)
+      visit(at, values)
+    })
+  }
+
   /** Copies this rank's part of a whole parameter into `own`. */
   take(name: string, values: F32, own: F32): void {
-    const each = this.#ownParts.get(name)
-    if (each === undefined) return
     const table = this.tables.get(name)
-    eachBlock({ ...each, from: { ...each.from, offset: 0 } }, (at, mine, length) => {
+    this.#eachBlockOf(name, (at, mine, length) => {
       const part = values.subarray(at, at + length)
       if (table) table.write(own, part)
       else own.set(part, mine)

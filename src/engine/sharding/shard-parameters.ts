@@ -10,6 +10,9 @@ import { upTo } from '../../base/up-to.ts'
 /** Smaller parameters stay whole on every rank, because sharding them would cost more than it saves. */
 const leastElements = 256
 
+/** Frozen parameters are sharded if together they have this many elements (4 MiB). So is one with fewer rows than there are ranks. */
+const manyElements = 2 ** 20
+
 /** The name of the grouping that contains all ranks. */
 const owners = 'owners'
 
@@ -34,10 +37,13 @@ interface Sharded {
 export function shardParameters({ graph: given, model, worldSize, backwardOrder }: BuildContext): SharedStep {
   const graph = given as Graph
   const sharded = new Map<string, Sharded>()
+  const frozen = model!.parameters.filter(({ update }) => update === 'nothing')
+  const shardsFrozen = frozen.reduce((sum, { shape }) => sum + elementCount(shape), 0) >= manyElements
   for (const { name, shape, update = 'optimizer' } of model!.parameters) {
     const [rows = 1, ...others] = shape
     const width = elementCount(others)
-    if (update !== 'optimizer' || rows * width < leastElements || rows < worldSize) continue
+    if (update === 'statistic' || (update === 'nothing' && !shardsFrozen)) continue
+    if (rows * width < (rows < worldSize ? manyElements : leastElements)) continue
     const lengths = Array.from({ length: worldSize }, (_, rank) => width * extentOf(rows, { part: rank, of: worldSize }))
     sharded.set(name, { name, size: rows * width, lengths })
   }
@@ -45,7 +51,10 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
   const units = segments.map((segment) => withWholeParameters(segment.graph, sharded))
   return {
     pieces: Object.fromEntries(units.map(({ piece }, n) => [`unit ${n}`, piece])),
-    buckets: [[...sharded.keys()], backwardOrder.filter((name) => !sharded.has(name))],
+    buckets: [
+      [...sharded.keys()].filter((name) => !frozen.some((spec) => spec.name === name)),
+      backwardOrder.filter((name) => !sharded.has(name)),
+    ],
     groups: { [owners]: [upTo(worldSize)] },
     splits: Object.fromEntries([...sharded.keys()].map((name) => [name, { dim: 0, over: owners }])),
     step: units.flatMap(({ read, learned }, n): Instruction[] => [

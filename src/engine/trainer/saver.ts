@@ -239,8 +239,8 @@ export class Saver {
     using first = saved.perRank && buffers.best ? openTensors(dir, saved, 0) : undefined
     const withBest = first ?? tensors
     const best = withBest.names.some((name) => name.startsWith(bestPrefix)) ? buffers.best : undefined
-    const read = (name: string, into: F32): F32 => {
-      const length = (name.startsWith(bestPrefix) ? withBest : tensors).readInto(name, into)
+    const read = (name: string, into: F32, span?: readonly [number, number]): F32 => {
+      const length = (name.startsWith(bestPrefix) ? withBest : tensors).readInto(name, into, span)
       if (length === into.length) return into
       const what = /^slot\d+\//.test(name) ? 'optimiser' : 'model'
       throw new CheckpointError(
@@ -256,7 +256,7 @@ export class Saver {
         if (fresh.includes(name)) continue
         if (shard.isWhole) read(prefix + name, view)
         // `scored` is large enough for any whole parameter.
-        else shard.take(name, read(prefix + name, buffers.scored.subarray(0, shard.wholeLengthOf(name))), own)
+        else shard.take(name, read(prefix + name, buffers.scored.subarray(0, shard.wholeLengthOf(name)), shard.spanOf(name)), own)
       }
     }
     if (isRegrouped) regroup(this.#parts, dir, saved)

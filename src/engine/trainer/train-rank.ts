@@ -5,8 +5,6 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import type { Handle } from '../../base/memory/handle.ts'
 import { Region } from '../../base/memory/region.ts'
 import type { Segment } from '../../base/memory/segment.ts'
-import { initialiseOne } from '../../nn/initialise.ts'
-import { parameterLength } from '../../nn/parameter.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { countBytes } from '../../base/memory/allocate.ts'
@@ -15,7 +13,7 @@ import { batchParts } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
 import { compileLater } from '../job/compile-later.ts'
 import type { TrainJob } from '../job/job.ts'
-import { exchangedPart, viewsByName } from '../parameters/layout.ts'
+import { exchangedPart } from '../parameters/layout.ts'
 import { OverlapQueue, serveOverlap } from '../exchange/overlap.ts'
 import { GradientSum } from '../exchange/gradient-sum.ts'
 import { Pieces } from '../buffers/pieces.ts'
@@ -32,6 +30,7 @@ import { serveStore } from '../parameter-server/store-server.ts'
 import type { RankMemory } from './trainer-parts.ts'
 import { Trainer } from './trainer.ts'
 import { DiskTable } from '../disk/disk-table.ts'
+import { handOver, setParameters } from './rank-parameters.ts'
 
 /** From this many parameters on, huge pages speed up the lookups in tables, and the copies between MPI processes. */
 const hugeLength = 2 ** 18
@@ -156,22 +155,11 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
     if (!trainer.interrupted) yield* trainer.evaluator.scoreTest(parameters, trainer.moment)
     if (rank.rank !== 0 && shard.isWhole) return trainer.result()
     const { best: metric, bestStep: step } = trainer.evaluator.state
-    const best = buffers.best && metric !== undefined && { step, metric, parameters: shard.handOver(buffers.best) }
-    return { ...trainer.result(), parameters: shard.handOver(parameters), ...(best ? { best } : {}) }
+    const best = buffers.best &&
+      metric !== undefined && { step, metric, ...handOver(shard, buffers.best, job.stored?.best, buffers.scored) }
+    return { ...trainer.result(), ...handOver(shard, parameters, job.stored?.trained, buffers.scored), ...(best ? { best } : {}) }
   }
   return { trainer, finish }
-}
-
-/** Initialises the parameters, randomly or from `initial`. For a sharded model, only one whole parameter exists at a time. */
-function setParameters({ initial, model, program, seed }: TrainJob, shard: ParameterShard, { parameters, scored }: TrainBuffers): void {
-  const views = shard.isWhole ? viewsByName(shard.whole, parameters) : undefined
-  for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
-    const values = views?.[spec.name] ?? scored.subarray(0, parameterLength(spec))
-    const given = initial?.[spec.name]
-    if (given) values.set(given)
-    else initialiseOne(spec, row, seed, values)
-    if (!views) shard.take(spec.name, values, parameters)
-  }
 }
 
 /** The service thread of a rank. It sums buckets, or serves pushes and pulls. */

@@ -1,6 +1,7 @@
 /** Loops over large stored matrices. They read a few rows at a time, so that both layouts stay in the cache. */
 import type { F32 } from '../../base/memory/dtype.ts'
 import { floatsOf, type Static } from './operand.ts'
+import { release } from '../../base/memory/mapped.ts'
 
 /** The number of rows that are compared together. */
 const band = 128
@@ -31,6 +32,7 @@ export function isSameMatrix(a: Static, b: Static, isTransposed: boolean): boole
   const [rows, columns] = a.shape as [number, number]
   if (String(isTransposed ? [columns, rows] : a.shape) !== String(b.shape)) return false
   const [x, y] = [floatsOf(a), floatsOf(b)]
+  using _ = { [Symbol.dispose]: () => [x, y].forEach(release) }
   const [rowStep, columnStep] = isTransposed ? [1, rows] : [columns, 1]
   for (let first = 0; first < rows; first += band) {
     const end = Math.min(first + band, rows)

@@ -10,6 +10,7 @@ import { isAutomatic, layerOfParameter, pathOf, uniqueName, usableName } from '.
 import { finite, floatsOf, type Operand, type Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
 import type { TorchModule } from './pytorch/module.ts'
+import { derivedFrom, isMapped, release } from '../../base/memory/mapped.ts'
 
 /** How an operator uses a stored tensor. */
 export type Role = 'weight' | 'bias' | 'gain' | 'mean' | 'variance' | 'table' | 'value'
@@ -135,7 +136,7 @@ export class Network {
     const start = !isWeight && first.kind === 'he-normal' ? init.zeros() : first
     this.parameters.push({ name, shape, init: start, decay: decay && isWeight, ...(update === undefined ? {} : { update }) })
     const values = form.transposed === true ? this.#transposed(tensor) : floatsOf(tensor)
-    this.values[name] = this.#arrays.has(values) ? values.slice() : values
+    this.values[name] = this.#arrays.has(values) ? derivedFrom(values, values.slice()) : values
     this.#arrays.add(values)
     const value = this.builder.input(parameterPrefix + name, shape, 'float32')
     this.#declared.set(key, { value, isTransposed: form.transposed ?? false })
@@ -162,6 +163,7 @@ export class Network {
   /** The elements of a matrix, column by column. New memory costs as much time as transposing, so it reuses the arrays of earlier matrices. */
   #transposed(tensor: Static): F32 {
     const from = floatsOf(tensor)
+    if (isMapped(from)) return derivedFrom(from, transposeInto(new Float32Array(from.length), from, tensor.shape))
     const to = this.#spare.get(from.length) ?? new Float32Array(from.length)
     if (this.#readOnce.has(tensor)) this.#spare.set(from.length, from)
     else this.#spare.delete(from.length)
@@ -231,6 +233,7 @@ function asWeight(name: string, tensor: Static, module: TorchModule | undefined)
 
 /** A mask has infinite elements in its first or last rows, so the middle of a large tensor is not read. */
 function isMask({ data }: Static): boolean {
+  using _ = { [Symbol.dispose]: () => release(data) }
   for (let i = 0; i < Math.min(data.length, 2 ** 16); i++)
     if (!Number.isFinite(data[i]) || !Number.isFinite(data[data.length - 1 - i])) return true
   return false

@@ -5,6 +5,7 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import { type messages, onnx } from '../../base/files/onnx-proto.ts'
 import { floatTypes, type Static } from './operand.ts'
 import { sixteenBitValues } from './small-floats.ts'
+import { derivedFrom } from '../../base/memory/mapped.ts'
 
 type TensorProto = messages.ITensorProto
 
@@ -53,7 +54,8 @@ export function readTensor(tensor: TensorProto, external?: ReadExternal): Static
   } else {
     for (let i = 0; i < count; i++) data[i] = given?.[i] as number
   }
-  return { kind: 'static', dtype: isFloat ? 'float32' : type === kinds.BOOL ? 'bool' : 'int64', shape, data }
+  if (data instanceof Float32Array) return { kind: 'static', dtype: 'float32', shape, data: derivedFrom(bytes, data) }
+  return { kind: 'static', dtype: type === kinds.BOOL ? 'bool' : 'int64', shape, data }
 }
 
 /** Raw float32 data as an array. A part of a larger buffer is copied, because it can start at any byte and would keep that buffer alive. */

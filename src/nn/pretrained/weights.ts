@@ -9,17 +9,25 @@ import { type ByteSource, fileSource, readHeader, type TensorPlace } from '../..
 import { sixteenBitValues } from '../onnx/small-floats.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 import { readSettings } from './settings.ts'
+import { DiskArrays } from '../../data/disk/disk-arrays.ts'
+import { release } from '../../base/memory/mapped.ts'
 
 const whole = 'use a complete copy of the model'
+const recentTensors = 8
 
 /** The tensors of a model, by name. Each one is returned as float32. */
 export class Weights implements Disposable {
   readonly #model: string
-  readonly #sources: ByteSource[] = []
+  /** The open files, and their paths. */
+  readonly #sources = new Map<ByteSource, string>()
   readonly #places = new Map<string, TensorPlace & { readonly source: ByteSource }>()
   /** The tensors that were read in the background, and the reads that have begun. */
   readonly #ahead = new Map<TensorPlace, SharedArrayBuffer>()
   readonly #reading: Promise<void>[] = []
+  /** Present if the model is large. */
+  #disk: DiskArrays | undefined
+  /** The arrays on the disk that the caller may have touched. */
+  readonly #lent: Float32Array[] = []
 
   private constructor(model: string) {
     this.#model = model
@@ -32,6 +40,7 @@ export class Weights implements Disposable {
     const weights = new Weights(folder.origin.name)
     try {
       for (const file of files) weights.#add(file, await folder.file(file))
+      weights.#begin()
     } catch (error) {
       weights[Symbol.dispose]()
       throw error
@@ -46,13 +55,17 @@ export class Weights implements Disposable {
     if (path === undefined) throw damaged('the file is missing')
     try {
       const source = fileSource(path, damaged)
-      this.#sources.push(source)
+      this.#sources.set(source, path)
       for (const [name, place] of readHeader(source, damaged).places) this.#places.set(modernName(name), { ...place, source })
-      // After a failure, `read` tries again and reports the fault.
-      this.#reading.push(this.#readAhead(path, source).catch(() => undefined))
     } catch (error) {
       throw error instanceof DataError ? error : damaged((error as { code?: string }).code ?? String(error))
     }
+  }
+
+  #begin(): void {
+    this.#disk = DiskArrays.forModel([...this.#places.values()].reduce((sum, { shape }) => sum + 4 * elementCount(shape), 0))
+    // After a failure, `read` tries again and reports the fault.
+    if (!this.#disk) for (const [source, path] of this.#sources) this.#reading.push(this.#readAhead(path, source).catch(() => undefined))
   }
 
   /** Reads the start of a file in one call, up to a gap or a 16-bit tensor, while the caller builds the tokenizer and the model. */
@@ -107,16 +120,31 @@ export class Weights implements Disposable {
     const ahead = this.#ahead.get(place)
     this.#ahead.delete(place)
     if (ahead) return new Float32Array(ahead)
+    const fill = (start: number, piece: Uint8Array): void => {
+      if (code === 'F32') source.copy(at + start, piece)
+      else {
+        source.copy(at + start / 2, piece.subarray(piece.length / 2))
+        widen(piece, sixteenBitValues(code === 'F16' ? 10 : 7))
+      }
+    }
+    const floatBytes = 4 * elementCount(shape)
     // The threads of a run read shared memory in place.
-    const values = new Float32Array(new SharedArrayBuffer(4 * elementCount(shape)))
-    const stored = code === 'F32' ? values : new Uint16Array(values.length)
-    source.copy(at, new Uint8Array(stored.buffer))
-    if (stored instanceof Uint16Array) widen(stored, sixteenBitValues(code === 'F16' ? 10 : 7), values)
+    const values = new Float32Array(this.#disk?.filled(floatBytes, fill) ?? new SharedArrayBuffer(floatBytes))
+    if (this.#disk) this.#lent.push(values)
+    else fill(0, new Uint8Array(values.buffer))
     return values
   }
 
+  /** Call it with each finished parameter. For a large model, it frees the memory of the parameter and of the tensors that were read for it. */
+  keep(values: Float32Array): Float32Array {
+    // Neighbouring parameters may come from one tensor, such as a query, a key and a value.
+    for (const array of this.#lent.slice(-recentTensors)) release(array)
+    return this.#disk?.keep(values) ?? values
+  }
+
   [Symbol.dispose](): void {
-    for (const source of this.#sources.splice(0)) source.close()
+    for (const source of this.#sources.keys()) source.close()
+    this.#sources.clear()
   }
 }
 
@@ -137,6 +165,9 @@ function modernName(name: string): string {
   return name.replace(/LayerNorm\.gamma$/, 'LayerNorm.weight').replace(/LayerNorm\.beta$/, 'LayerNorm.bias')
 }
 
-function widen(stored: Uint16Array, table: Float32Array, values: Float32Array): void {
+/** Turns the 16-bit numbers in the second half of the bytes into float32. Each is read before it is overwritten. */
+function widen({ buffer, byteOffset, length }: Uint8Array, table: Float32Array): void {
+  const values = new Float32Array(buffer, byteOffset, length / 4)
+  const stored = new Uint16Array(buffer, byteOffset + length / 2, length / 4)
   for (let i = 0; i < stored.length; i++) values[i] = table[stored[i]!]!
 }

@@ -29,6 +29,7 @@ import { Restarts } from './restarts.ts'
 import type { RunRecorder } from './run-recorder.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
 import { repeated } from '../options/auto-resume.ts'
+import type { WeightsQuestion } from '../../engine/trainer/weight-files.ts'
 
 /** A run does not stop to grow if it is expected to end within this time, in seconds. */
 const endsSoonSeconds = 5
@@ -123,7 +124,7 @@ export class Attempts<Plan extends JobPlan> {
     const module = new URL('./rank-module.js', import.meta.url)
     if (!existsSync(module)) throw bundledFault('run/launch/rank-module.js')
     const { spec, options, planner, recorder } = this.#parts
-    const { job, described } = this.plan
+    const { job, described, stored } = this.plan
     const { fabric, workers, threadsPerProcess, hosts, isLocal } = described.spread
     const { timeoutMs, network: shape } = spec
     const restarts = this.#restarts
@@ -149,7 +150,8 @@ export class Attempts<Plan extends JobPlan> {
       keepThreads,
       ...(keepThreads && warmUp && { warmUpJob: warmUp.job }),
       signal: AbortSignal.any([stop.signal, options.signal, recorder.lock?.lost].filter((signal) => signal !== undefined)),
-      answer: answerWorker,
+      answer: (question) =>
+        stored && 'weights' in (question as object) ? stored.receive(question as WeightsQuestion) : answerWorker(question),
       async answerRank(question) {
         onReport()
         return await options.answerRank?.(question)

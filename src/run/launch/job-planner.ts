@@ -25,6 +25,7 @@ import { hasOnlyHosts, fabricOf, choosesOnHosts, hasOpenWorkers } from '../../fa
 import { checkHostsOf } from './check-hosts-of.ts'
 import { warnOfShares } from './tell-placement.ts'
 import { savedWorkers } from './auto-workers.ts'
+import type { StoredWeights } from './stored-weights.ts'
 
 export type JobSpec = SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number }
 
@@ -49,6 +50,8 @@ export interface JobPlan {
   readonly system: AnySystem
   readonly job: Job
   readonly described: Described
+  /** The weights of a large network, which are not part of the job. */
+  readonly stored?: StoredWeights | undefined
 }
 
 /** Plans the user's options with `changes`. For a restart, `first` is the plan of the first start. */

@@ -32,7 +32,8 @@ export const fsdp = defineSystem({
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
     'A unit is gathered when it is needed, without prefetching.',
-    'Parameters with fewer than 256 elements, or with fewer rows than there are workers, are not sharded.',
+    'Parameters with fewer than 256 elements are not sharded. Neither are those below 4 MiB with fewer rows than there are workers.',
+    'Frozen parameters are sharded only if together they have at least 4 MiB.',
   ],
   tuning: 'There is nothing to tune. If the model fits into the memory of one worker, use `bsp`, which sends less.',
   build: (context) => shardedProgram(context, shardParameters(context), wholeBucket),

@@ -139,10 +139,9 @@ function wholeOf(whole: NumericArray, { width = 1, lengths }: InParts, ranks: nu
 }
 
 function partIn(rank: AnyRank, name: string, { parameter }: InParts, length: number): NumericArray {
-  const values = rank.array(name)
-  if (parameter === undefined) return values
+  if (parameter === undefined) return rank.array(name)
   const offset = rank.rangeOf?.(parameter).offset ?? 0
-  return values.subarray(offset, offset + length) as NumericArray
+  return (rank.flat?.(name) ?? rank.array(name)).subarray(offset, offset + length) as NumericArray
 }
 
 /** Waits for all overlapped collectives, and for all sends from flat arrays. */

@@ -37,6 +37,8 @@ export interface AnyRank {
   isNews(name: string): boolean
   /** The position of this rank's shard of a parameter in its flat arrays. */
   rangeOf?(name: string): ParameterRange
+  /** A whole flat array, including any frozen parameters. */
+  flat?(name: string): F32
   /** This rank's shard of a table, if it is on disk. */
   diskOf?(name: string): DiskTable | undefined
   /** Computes compressed sums. */

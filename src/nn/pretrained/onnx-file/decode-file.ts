@@ -1,6 +1,6 @@
 /**
  * Decodes an ONNX file without holding it in memory. The bytes of each stored tensor are read straight into a separate buffer, which
- * then becomes the array of a parameter. So the weights are never copied.
+ * then becomes the array of a parameter. For a large model, these buffers are on the disk.
  */
 import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
@@ -10,6 +10,7 @@ import { onnx } from '../../../base/files/onnx-proto.ts'
 import { keepNotes } from '../../onnx/notes.ts'
 import type { ReadExternal } from '../../onnx/options.ts'
 import { type ModelProto, notOnnx } from '../../onnx/proto.ts'
+import { DiskArrays } from '../../../data/disk/disk-arrays.ts'
 
 /** The numbers of the protobuf fields that lead to the weights: `ModelProto.graph`, `GraphProto.initializer` and `TensorProto.raw_data`. */
 const [graphField, initializerField, rawDataField] = [7, 5, 9]
@@ -28,7 +29,8 @@ export class RangeFile implements Disposable {
   }
 
   /** Reads a range into a new buffer. @throws {RangeError} if the file ends before */
-  read([start, end]: Range): Uint8Array {
+  read([start, end]: Range, disk?: DiskArrays): Uint8Array {
+    if (disk) return new Uint8Array(disk.filled(end - start, (at, piece) => this.copy(start + at, piece)))
     const bytes = new Uint8Array(end - start)
     this.copy(start, bytes)
     return bytes
@@ -84,11 +86,12 @@ function decodeGraph(file: RangeFile, range: Range): InstanceType<typeof onnx.Gr
   const { chosen: tensors, rest } = split(file, range, initializerField)
   const graph = onnx.GraphProto.decode(rest)
   keepNotes(graph, rest)
+  const disk = DiskArrays.forModel(file.size)
   graph.initializer = tensors.map((own) => {
     const { chosen, rest: description } = split(file, own, rawDataField)
     const tensor = onnx.TensorProto.decode(description)
     const raw = chosen.at(-1)
-    if (raw !== undefined) tensor.rawData = file.read(raw)
+    if (raw !== undefined) tensor.rawData = file.read(raw, disk)
     return tensor
   })
   return graph
@@ -135,6 +138,8 @@ function split(file: RangeFile, [start, end]: Range, field: number): { readonly 
  */
 export function readBeside(model: string): ReadExternal {
   const folder = dirname(model)
+  let disk: DiskArrays | undefined
+  let readBytes = 0
   return (location, offset, length) => {
     const path = join(folder, location)
     const inside = relative(folder, path)
@@ -144,7 +149,10 @@ export function readBeside(model: string): ReadExternal {
     try {
       using file = new RangeFile(path)
       const end = length === undefined ? file.size : offset + length
-      if (end <= file.size && offset >= 0) return file.read([offset, end])
+      // Some exporters write one file for each tensor.
+      readBytes += end - offset
+      disk ??= DiskArrays.forModel(Math.max(file.size, readBytes))
+      if (end <= file.size && offset >= 0) return file.read([offset, end], disk)
       throw new DataError(`model: ${path} is too short — expected ${end} bytes, got ${file.size}`, { path })
     } catch (cause) {
       if (cause instanceof DataError) throw cause

@@ -1,0 +1,39 @@
+/** How the parameters of a rank get their first values, and how their last values return to the driver. */
+import type { F32 } from '../../base/memory/dtype.ts'
+import { initialiseOne } from '../../nn/initialise.ts'
+import { parameterLength } from '../../nn/parameter.ts'
+import type { TrainBuffers } from '../buffers/buffers.ts'
+import type { TrainJob, WeightPlaces } from '../job/job.ts'
+import { viewsByName } from '../parameters/layout.ts'
+import type { ParameterShard } from '../sharding/parameter-shard.ts'
+import { WeightFiles } from './weight-files.ts'
+
+/** Initialises the parameters, randomly or from given values. A rank of a sharded model draws or reads only the span of its parts. */
+export function setParameters(job: TrainJob, shard: ParameterShard, { parameters, scored }: TrainBuffers): void {
+  const { initial, stored, model, program, seed } = job
+  const views = shard.isWhole ? viewsByName(shard.whole, parameters) : undefined
+  using files = new WeightFiles()
+  for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
+    const [start, end] = shard.spanOf(spec.name)
+    if (start === end) continue
+    const values = views?.[spec.name] ?? scored.subarray(0, parameterLength(spec))
+    const [given, place] = [initial?.[spec.name], stored?.initial[spec.name]]
+    if (place) files.read(place, start, values.subarray(start, end))
+    else if (given) values.set(given)
+    else initialiseOne(spec, row, seed, values, [start, end])
+    if (!views) shard.take(spec.name, values, parameters)
+  }
+}
+
+/**
+ * Writes this rank's parts to their `places`. Without places, it returns them for the result.
+ * @param room - Scratch that can hold any one parameter
+ */
+export function handOver(shard: ParameterShard, own: F32, places: WeightPlaces | undefined, room: F32): { readonly parameters?: F32 } {
+  if (places === undefined) return { parameters: shard.handOver(own) }
+  using files = new WeightFiles()
+  for (const [name, place] of Object.entries(places))
+    shard.eachOwnBlock(name, own, room, (first, values) => files.write(place, first, values))
+  files.flush()
+  return {}
+}
