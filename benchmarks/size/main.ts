@@ -5,6 +5,7 @@ import { data, readRun } from 'tutti'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
 import { fabricRequirements } from 'tutti/fabric'
 import { measure, type Usage } from './measure.ts'
+import * as splitModel from './split-model.ts'
 
 const columns = 20
 const MiB = 2 ** 20
@@ -67,6 +68,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
+  if (wanted.test('split transformer')) yield* splitModel.run(context)
 }
 
 async function* cases(context: BenchContext, folder: string): AsyncGenerator<Case> {

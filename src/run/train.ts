@@ -37,6 +37,7 @@ import { bestModel, lastModel, type TrainRun, trainRunOf } from './train-result.
 import { keepPrepared, shareOutPasses } from './prepare/use-workers.ts'
 import { choosesOnHosts } from '../fabric/host-choice.ts'
 import { StoredWeights } from './launch/stored-weights.ts'
+import { backendBytes } from './launch/backend-bytes.ts'
 
 export type { TrainRun }
 
@@ -88,7 +89,7 @@ async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepar
     const { driver, precision } = driverPlan
     const recorded = { ...described.options, driver, ...(precision && { precision }), ...(spec.costs && { costs: job.costs }) }
     stored ??= StoredWeights.of(job, plan.spread)
-    return { ...plan, job: stored?.placedIn(job) ?? job, stored, described: { ...described, options: recorded } }
+    return { ...plan, job: stored?.placedIn(job, plan.spread) ?? job, stored, described: { ...described, options: recorded } }
   }
   const models: Models = {}
   const modelsOf: ModelsOf<TrainPlan & JobPlan> = (results, hasFailed, plan) => {
@@ -139,6 +140,7 @@ export async function describeTraining(
   const { model, spread, data } = plan
   // This check comes first, because `expectedBytesPerStep` reserves address space for the arrays of a worker.
   requireModelFits(plan)
+  const ofBackend = backendBytes(plan.job, spread)
   const { job, ...memory } = planMemory({
     job: plan.job,
     system: model.name,
@@ -147,7 +149,7 @@ export async function describeTraining(
     takesPasses: 'shuffled',
     prefersPasses: rowOrderOf(spec.resume).inPasses === true,
     needsOf: trainingNeeds,
-    heapBytes: orderBytes,
+    heapBytes: (each) => orderBytes(each) + ofBackend,
   })
   return {
     plan: { ...plan, job },

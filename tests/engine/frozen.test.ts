@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { loadModel, nn, optim, summarizeRun, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance, perceptron, run, sameBits } from '../systems/small-run.ts'
-import { slowExcept } from '../slow.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-frozen-'))
 const deep = nn.mlp([21, 64, 64, 3])
@@ -75,4 +75,11 @@ it('a pipeline resumes from a checkpoint of solo, and the other way round', asyn
     await run({ ...spec, ...first, until: { steps: 12 }, out })
     expect(distance(await run({ ...spec, ...second, out, resume: out }), whole)).toBeLessThan(1e-6)
   }
+})
+
+it('fsdp shards large frozen parameters, and learns the same as one worker', slow, async () => {
+  const spec = { model: nn.freeze(nn.mlp([21, 1025, 1025, 3]), 'd2.*'), until: { steps: 2 } }
+  const [alone, split] = [await run({ ...spec, system: 'solo', workers: 1 }), await run({ ...spec, system: 'fsdp', workers: 3 })]
+  expect(bytesOf(split)).toBeGreaterThan(4 * 1025 ** 2)
+  expect(distance(split, alone)).toBeLessThan(1e-5)
 })

@@ -138,7 +138,13 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   /** Initial parameter values, by name (default: random, from the seed). */
   readonly initial?: Readonly<Record<string, Float32Array>>
   /** For a large model: where the ranks read the initial values that `initial` lacks, and where they write their results. */
-  readonly stored?: { readonly initial: WeightPlaces; readonly trained: WeightPlaces; readonly best?: WeightPlaces }
+  readonly stored?: {
+    readonly initial: WeightPlaces
+    readonly trained: WeightPlaces
+    readonly best?: WeightPlaces
+    /** All workers are on the driver's host. */
+    readonly isLocal: boolean
+  }
 }
 
 /** The position of a parameter in a scratch file of the driver, in bytes. */

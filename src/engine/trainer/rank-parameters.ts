@@ -3,16 +3,17 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import { initialiseOne } from '../../nn/initialise.ts'
 import { parameterLength } from '../../nn/parameter.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
-import type { TrainJob, WeightPlaces } from '../job/job.ts'
+import type { TrainJob } from '../job/job.ts'
 import { viewsByName } from '../parameters/layout.ts'
 import type { ParameterShard } from '../sharding/parameter-shard.ts'
 import { WeightFiles } from './weight-files.ts'
+import type { RankMemory } from './trainer-parts.ts'
 
 /** Initialises the parameters, randomly or from given values. A rank of a sharded model draws or reads only the span of its parts. */
 export function setParameters(job: TrainJob, shard: ParameterShard, { parameters, scored }: TrainBuffers): void {
   const { initial, stored, model, program, seed } = job
   const views = shard.isWhole ? viewsByName(shard.whole, parameters) : undefined
-  using files = new WeightFiles()
+  using files = new WeightFiles(stored?.isLocal === true)
   for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
     const [start, end] = shard.spanOf(spec.name)
     if (start === end) continue
@@ -25,15 +26,16 @@ export function setParameters(job: TrainJob, shard: ParameterShard, { parameters
   }
 }
 
-/**
- * Writes this rank's parts to their `places`. Without places, it returns them for the result.
- * @param room - Scratch that can hold any one parameter
- */
-export function handOver(shard: ParameterShard, own: F32, places: WeightPlaces | undefined, room: F32): { readonly parameters?: F32 } {
-  if (places === undefined) return { parameters: shard.handOver(own) }
-  using files = new WeightFiles()
-  for (const [name, place] of Object.entries(places))
-    shard.eachOwnBlock(name, own, room, (first, values) => files.write(place, first, values))
+/** Writes this rank's parts of a large model to the driver's file. Those of a small model are returned, for the result. */
+export function handOver(
+  { job: { stored }, shard, buffers }: RankMemory,
+  kind: 'trained' | 'best',
+  own: F32,
+): { readonly parameters?: F32 } {
+  if (stored === undefined) return { parameters: shard.handOver(own) }
+  using files = new WeightFiles(stored.isLocal)
+  for (const [name, place] of Object.entries(stored[kind]!))
+    shard.eachOwnBlock(name, own, buffers.scored, (first, values) => files.write(place, first, values))
   files.flush()
   return {}
 }

@@ -155,9 +155,8 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
     if (!trainer.interrupted) yield* trainer.evaluator.scoreTest(parameters, trainer.moment)
     if (rank.rank !== 0 && shard.isWhole) return trainer.result()
     const { best: metric, bestStep: step } = trainer.evaluator.state
-    const best = buffers.best &&
-      metric !== undefined && { step, metric, ...handOver(shard, buffers.best, job.stored?.best, buffers.scored) }
-    return { ...trainer.result(), ...handOver(shard, parameters, job.stored?.trained, buffers.scored), ...(best ? { best } : {}) }
+    const best = buffers.best && metric !== undefined && { step, metric, ...handOver(memory, 'best', buffers.best) }
+    return { ...trainer.result(), ...handOver(memory, 'trained', parameters), ...(best ? { best } : {}) }
   }
   return { trainer, finish }
 }

@@ -1,6 +1,6 @@
 /**
  * The weights of a large model are not part of a job or of its results. They are in scratch files of the driver, in which each rank reads
- * and writes its own parts. On the driver's host, a rank opens these files itself. On other hosts, it asks the driver.
+ * and writes its own parts. In a run on one machine, a rank opens these files itself. Otherwise it asks the driver.
  */
 import { closeSync, writeSync } from 'node:fs'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
@@ -27,6 +27,11 @@ export class WeightFiles implements Disposable {
   readonly #unsent: WeightsQuestion['weights'][number][] = []
   #unsentBytes = 0
   #numAsked = 0
+  readonly #isLocal: boolean
+
+  constructor(isLocal: boolean) {
+    this.#isLocal = isLocal
+  }
 
   /** Fills `into` with the elements of a parameter from `first` on. */
   read({ file, at }: WeightPlace, first: number, into: Float32Array): void {
@@ -63,7 +68,7 @@ export class WeightFiles implements Disposable {
   }
 
   #descriptorOf(file: ScratchRef): number | undefined {
-    if (!this.#descriptors.has(file.name)) this.#descriptors.set(file.name, openScratch(file, 'r+'))
+    if (this.#isLocal && !this.#descriptors.has(file.name)) this.#descriptors.set(file.name, openScratch(file, 'r+'))
     return this.#descriptors.get(file.name)
   }
 

@@ -70,7 +70,9 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
   if (options.imageSize !== undefined && !built.table.image)
     throw new ConfigError(`${origin.name} reads no images — expected no imageSize, got ${options.imageSize} (leave it out)`)
   await weights?.settle()
-  const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
+  const values = Object.fromEntries(
+    built.model.parameters.map((spec) => [spec.name, weights ? weights.keep(built.valuesOf(spec)) : built.valuesOf(spec)]),
+  )
   if (weights) warnOfOwnClass(config, built)
   warnOfUnusedSettings(folder)
   const warning = weights && !config.ownClass() ? headWarning(origin.name, weights, built) : undefined

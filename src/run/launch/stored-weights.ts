@@ -53,7 +53,7 @@ export class StoredWeights {
   }
 
   /** The job with places instead of its large arrays. */
-  placedIn(job: TrainJob): TrainJob {
+  placedIn(job: TrainJob, { isLocal }: Spread): TrainJob {
     const small: Values = {}
     const initial: Record<string, WeightPlace> = {}
     for (const [name, values] of Object.entries(this.#initial)) {
@@ -61,7 +61,7 @@ export class StoredWeights {
       if (mapping) initial[name] = { file: (mapping.owner as DiskArrays).file.ref, at: mapping.at + values.byteOffset }
       else small[name] = values
     }
-    return { ...job, initial: small, stored: { initial, ...this.#results } }
+    return { ...job, initial: small, stored: { initial, ...this.#results, isLocal } }
   }
 
   /** Writes the values that a worker on another host has sent. */

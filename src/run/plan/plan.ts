@@ -4,16 +4,13 @@ import { availableCores } from '../../base/memory/machine.ts'
 import { signalOf, throwIfAborted } from '../../base/abort.ts'
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
 import { formatBytes } from '../../base/text/format.ts'
-import { frameRows } from '../../engine/buffers/buffers.ts'
 import { formOf, specsOf } from '../../engine/exchange/coded-sum.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { warningScope } from '../../base/warn.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
-import { runsOf } from '../../engine/program/frames.ts'
 import { distinctRanks } from '../../engine/program/representatives.ts'
 import { layOutRank, layOutShared, layOutStaging } from '../../engine/trainer/rank-memory.ts'
 import type { LinkShape } from '../../fabric/launch.ts'
-import { workingBytes } from '../../nn/graph/working-bytes.ts'
 import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
 import { learnsInStep } from '../../engine/sharding/one-replica.ts'
 import { simulate } from '../../engine/dry-run/simulate.ts'
@@ -24,6 +21,7 @@ import { planTraining, type TrainPlan } from '../prepare/train-plan.ts'
 import { withFastestBackend } from '../prepare/backend.ts'
 import { type CostsOf, measureCosts, type MeasureOptions, type SpreadJob } from './measured-costs.ts'
 import { omitWorkerOptions } from '../../base/worker-option-names.ts'
+import { rankWorkingBytes } from '../launch/backend-bytes.ts'
 
 /** The options of `train` without `system`. `until` is optional. */
 export interface PlanSpec extends Omit<TrainSpec, 'system' | 'until' | 'costs'> {
@@ -191,8 +189,7 @@ export function fullestRankBytes(job: TrainJob, workers: number): number {
       layOutStaging(job, rank, workers, allocate)
       layOutRank(job, rank, workers, true, allocate)
     })
-    const runs = [...new Set(runsOf(job.program, rank, frameRows(job, workers, rank)).values())]
-    return own + Math.max(0, ...runs.map(({ graph, start, end }) => workingBytes(graph, end - start)))
+    return own + rankWorkingBytes(job, workers, rank)
   })
   return shared + Math.max(...bytes)
 }

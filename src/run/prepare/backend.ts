@@ -3,7 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { sparseRows } from '../../nn/graph/transforms/sparse-rows.ts'
 import { modelFromJSON } from '../../nn/model.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
-import { choosePlan } from '../../nn/runtime/choice/choose-plan.ts'
+import { backendByTable, choosePlan } from '../../nn/runtime/choice/choose-plan.ts'
 import { type DriverPlan, isDriverPlan } from '../../nn/runtime/choice/driver-plan.ts'
 import { findLibrary, hasLibrary } from '../../nn/runtime/onednn/library.ts'
 import { rankBatchSize } from '../../engine/buffers/buffers.ts'
@@ -13,6 +13,9 @@ import type { Spread } from '../launch/spread.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import { warn } from '../../base/warn.ts'
+import { flopsPerSample } from '../../nn/summary.ts'
+import type { Graph } from '../../nn/graph/graph.ts'
+import { isLargeAndSplit } from '../launch/backend-bytes.ts'
 
 type BackendOptions = Pick<TrainSpec, 'driver' | 'backend' | 'precision'>
 
@@ -59,7 +62,14 @@ export async function withFastestBackend(options: BackendOptions, job: TrainJob,
   const batchSize = Math.max(1, Math.floor(rankBatchSize(job.globalBatchSize, workers, 0) / job.microBatches))
   const { graph } = sparseRows(trainingGraph(modelFromJSON(job.model), job.loss), batchSize)
   const { intraOpThreads } = job
-  return { ...job, driverPlan: await choosePlan(graph, { batchSize, intraOpThreads, measures: driver === 'measured' }) }
+  const measures = driver === 'measured'
+  // Timing a graph allocates all its parameters and gradients, so one subgraph stands for a large split model.
+  const judged = isLargeAndSplit(job, workers) && backendByTable(graph, batchSize, measures) === undefined ? heaviestPiece(job) : graph
+  return { ...job, driverPlan: await choosePlan(judged, { batchSize, intraOpThreads, measures }) }
+}
+
+function heaviestPiece({ program }: TrainJob): Graph {
+  return Object.values(program.pieces ?? {}).reduce((a, b) => (flopsPerSample(b) > flopsPerSample(a) ? b : a))
 }
 
 /** Whether this machine can multiply bfloat16. If not, a warning says why, and the same program still runs. */

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { ConfigError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile, temporaryName } from '../../../base/files/replace-file.ts'
-import { encodeSafetensors, type NamedTensor } from '../../../base/files/safetensors.ts'
+import { type NamedTensor, safetensorsParts } from '../../../base/files/safetensors.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 import { unitLengthLayer } from '../../pool-tokens.ts'
@@ -39,7 +39,7 @@ const ofTexts = [
   'generation_config.json',
 ]
 
-/** The content of each file: bytes, or else a value for JSON. */
+/** The content of each file: bytes, a list of their parts, or else a value for JSON. */
 type Files = Record<string, object>
 
 /** @throws {ConfigError} if the folder has files, or if Python would compute anything else */
@@ -80,8 +80,8 @@ function hubName({ origin }: TrainedModel): string {
   throw new ConfigError(`export: the model began as the local folder ${origin.name} — expected its path (add --base FOLDER)`)
 }
 
-const tensorFile = (tensors: Readonly<Record<string, StoredTensor>>): Uint8Array =>
-  encodeSafetensors(tensors as Record<string, NamedTensor>, { format: 'pt' })
+const tensorFile = (tensors: Readonly<Record<string, StoredTensor>>): Uint8Array[] =>
+  safetensorsParts(tensors as Record<string, NamedTensor>, { format: 'pt' })
 
 function hasNewHead({ classes }: TrainedModel, { base, head }: PythonModel): boolean {
   return head !== undefined && (head.bias.shape[0] !== base.values['head.bias']?.length || String(classes) !== String(base.table.classes))
@@ -173,9 +173,10 @@ function writeFolder(dir: string, files: Files): number {
   let bytes = 0
   try {
     for (const [name, content] of Object.entries(files)) {
-      const data = content instanceof Uint8Array ? content : Buffer.from(jsonText(content))
-      replaceFile(join(temporary, name), data)
-      bytes += data.length
+      const given = [content].flat()
+      const parts = given[0] instanceof Uint8Array ? (given as Uint8Array[]) : [Buffer.from(jsonText(content))]
+      replaceFile(join(temporary, name), parts)
+      for (const { length } of parts) bytes += length
     }
     renameSync(temporary, resolve(dir))
     return bytes

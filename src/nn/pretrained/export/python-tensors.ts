@@ -6,6 +6,7 @@ import type { StoredTensor } from '../../tensor-names.ts'
 import { transposeColumns } from '../architectures/gpt2.ts'
 import { Weights } from '../weights.ts'
 import { cannotExport, type PythonModel } from './python-model.ts'
+import { derivedFrom, release } from '../../../base/memory/mapped.ts'
 
 type Tensors = Record<string, StoredTensor>
 
@@ -21,7 +22,9 @@ function groupedBy(names: readonly string[], nameOf: (name: string) => string): 
 function stacked({ model, values }: PythonModel['plain'], names: readonly string[]): StoredTensor {
   const [rows, ...rest] = model.parameters.find(({ name }) => name === names[0])!.shape
   const parts = names.map((name) => values[name]!)
-  return { shape: [rows! * names.length, ...rest], values: parts.length === 1 ? parts[0]! : concatenate(Float32Array, parts) }
+  const joined = parts.length === 1 ? parts[0]! : derivedFrom(parts[0], concatenate(Float32Array, parts))
+  for (const part of parts) release(part)
+  return { shape: [rows! * names.length, ...rest], values: joined }
 }
 
 /** sentence-transformers has its head in another file. */
@@ -38,7 +41,7 @@ export async function modelTensors(python: PythonModel): Promise<Tensors> {
   for (const [name, parts] of groupedBy(body, nameOf)) {
     const { shape, values } = stacked(plain, parts)
     const isTransposed = base.type === 'gpt2' && /^block\d+\.(attention|ffn).*\.weight$/.test(parts[0]!)
-    if (isTransposed) tensors[name] = { shape: shape.toReversed(), values: transposeColumns(values, shape[1]!, 0, values.slice()) }
+    if (isTransposed) tensors[name] = { shape: shape.toReversed(), values: derivedFrom(values, transposeColumns(values, shape[1]!, 0, values.slice())) }
     else tensors[name] = { shape: /^embeddings\.(classToken|positions)$/.test(parts[0]!) ? [1, ...shape] : shape, values }
     // PyTorch expects this counter beside the statistics of a batch norm.
     if (name.endsWith('.running_var'))
@@ -74,7 +77,7 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   if (base.type === 'vit' || base.type === 'dinov2')
     throw refuse('the layers have other names in each version of transformers', 'a ResNet or a model for texts', base.type)
   const changed = Object.entries(base.values).find(
-    ([name, own]) => !isOfHead(name) && !own.every((value, at) => value === trained.values[name]![at]),
+    ([name, own]) => !isOfHead(name) && !areEqual(own, trained.values[name]!),
   )
   if (changed) throw refuse('the adapters belong to other weights', 'those of the pretrained model', `another ${changed[0]}`)
 
@@ -99,6 +102,12 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   const layout = { target_modules: Object.keys(ranks), modules_to_save: modules, fan_in_fan_out: base.type === 'gpt2' }
   const sizes = { r, lora_alpha: alpha, rank_pattern: others(ranks), alpha_pattern: others(alphas) }
   return { tensors, settings: { ...peftTask(python, hasNoTask), ...sizes, ...layout } }
+}
+
+function areEqual(a: Float32Array, b: Float32Array): boolean {
+  const isSame = a.every((value, at) => value === b[at])
+  for (const values of [a, b]) release(values)
+  return isSame
 }
 
 /** Tells the `AutoPeftModel` classes what to load. peft has no task for images, so their class is named. */

@@ -1,0 +1,31 @@
+/** The memory that a worker needs outside its segments. */
+import { largeModelBytes } from '../../data/disk/disk-arrays.ts'
+import { frameRows } from '../../engine/buffers/buffers.ts'
+import type { TrainJob } from '../../engine/job/job.ts'
+import { runsOf } from '../../engine/program/frames.ts'
+import { isSpread } from '../../engine/sharding/parameter-shard.ts'
+import { workingBytes } from '../../nn/graph/working-bytes.ts'
+import type { Spread } from './spread.ts'
+
+/** The code of oneDNN and of the compiled subgraphs in one process, measured on Linux. */
+const codeBytes = 40 * 2 ** 20
+
+/** The backend and the collectives each make a temporary copy of a weight or of its gradient. */
+const weightCopies = 2
+
+export function isLargeAndSplit({ layout, program }: TrainJob, workers: number): boolean {
+  return 4 * layout.wholeLength >= largeModelBytes && isSpread(program, workers)
+}
+
+/** The intermediate values of the largest subgraph of a rank. */
+export function rankWorkingBytes(job: TrainJob, workers: number, rank: number): number {
+  const runs = [...new Set(runsOf(job.program, rank, frameRows(job, workers, rank)).values())]
+  return Math.max(0, ...runs.map(({ graph, start, end }) => workingBytes(graph, end - start)))
+}
+
+/** An estimate for each worker of a large split model, and 0 for other runs. */
+export function backendBytes(job: TrainJob, { workers, threadsPerProcess, fabric }: Spread): number {
+  if (fabric === 'virtual' || !isLargeAndSplit(job, workers)) return 0
+  const largestBytes = 4 * Math.max(...job.layout.ranges.map(({ length }) => length))
+  return codeBytes / threadsPerProcess + weightCopies * largestBytes + rankWorkingBytes(job, workers, 0)
+}
