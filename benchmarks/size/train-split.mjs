@@ -8,7 +8,7 @@ const steps = 8
 /** Rows that count from 0 to 15, again and again. */
 function counting(rows) {
   const tokens = (shift) => Int32Array.from({ length: rows * steps }, (_, at) => (at + shift) % 16)
-  return data.fromArrays({ features: tokens(0), shape: [rows, steps], target: tokens(1), targetShape: [rows, steps] })
+  return data.fromArrays({ features: tokens(0), shape: [rows, steps], target: tokens(1), targetWidth: steps })
 }
 
 const model = nn.transformerLm({ ...size, steps })

@@ -35,7 +35,8 @@ describe.skipIf(process.platform !== 'linux')('a large split model', { ...slow, 
 
   /** The first step of Adam moves a weight by at most the learning rate. A misplaced part would differ by far more. */
   function expectOneStep(trained: TrainedModel): void {
-    for (const [name, before] of Object.entries(values)) {
+    // The command replaces the last layer.
+    for (const [name, before] of Object.entries(values).slice(0, -2)) {
       const after = trained.values[name]!
       let most = 0
       for (let at = 0; at < before.length; at++) most = Math.max(most, Math.abs(after[at]! - before[at]!))

@@ -41,7 +41,8 @@ export async function modelTensors(python: PythonModel): Promise<Tensors> {
   for (const [name, parts] of groupedBy(body, nameOf)) {
     const { shape, values } = stacked(plain, parts)
     const isTransposed = base.type === 'gpt2' && /^block\d+\.(attention|ffn).*\.weight$/.test(parts[0]!)
-    if (isTransposed) tensors[name] = { shape: shape.toReversed(), values: derivedFrom(values, transposeColumns(values, shape[1]!, 0, values.slice())) }
+    if (isTransposed)
+      tensors[name] = { shape: shape.toReversed(), values: derivedFrom(values, transposeColumns(values, shape[1]!, 0, values.slice())) }
     else tensors[name] = { shape: /^embeddings\.(classToken|positions)$/.test(parts[0]!) ? [1, ...shape] : shape, values }
     // PyTorch expects this counter beside the statistics of a batch norm.
     if (name.endsWith('.running_var'))
@@ -76,9 +77,7 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
   // An adapter names its layers, and peft silently skips those that it does not find.
   if (base.type === 'vit' || base.type === 'dinov2')
     throw refuse('the layers have other names in each version of transformers', 'a ResNet or a model for texts', base.type)
-  const changed = Object.entries(base.values).find(
-    ([name, own]) => !isOfHead(name) && !areEqual(own, trained.values[name]!),
-  )
+  const changed = Object.entries(base.values).find(([name, own]) => !isOfHead(name) && !areEqual(own, trained.values[name]!))
   if (changed) throw refuse('the adapters belong to other weights', 'those of the pretrained model', `another ${changed[0]}`)
 
   const adapted = trained.model.parameters.flatMap(({ name }) => (name.endsWith('.adapter.up') ? name.slice(0, -'.adapter.up'.length) : []))
