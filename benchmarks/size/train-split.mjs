@@ -23,6 +23,7 @@ await train({
   system: 'fsdp',
   fabric: 'mpi',
   checkpointEverySeconds: 3600,
+  timeoutMs: 600_000,
   ...options,
 })
 const driverMiB = /^VmHWM:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))[1] / 1024

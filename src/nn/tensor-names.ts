@@ -19,6 +19,7 @@ import { transposeInto } from './onnx/matrices.ts'
 import { infinite } from './onnx/operand.ts'
 import type { ParameterSpec } from './parameter.ts'
 import { addedParameters, exportAgain, someOf, type StateTensor } from './state-dict.ts'
+import { derivedFrom } from '../base/memory/mapped.ts'
 
 /** A tensor in a file. */
 export interface StoredTensor {
@@ -75,8 +76,8 @@ function originalTensors(
 }
 
 function originalValues({ shape, isTransposed, hasInfinity }: StateTensor, values: F32): Float32Array {
-  if (hasInfinity) return values.map(infinite)
-  return isTransposed ? transposeInto(new Float32Array(values.length), values, shape.toReversed()) : values
+  if (hasInfinity) return derivedFrom(values, values.map(infinite))
+  return isTransposed ? derivedFrom(values, transposeInto(new Float32Array(values.length), values, shape.toReversed())) : values
 }
 
 function plainName(name: string, specs: ReadonlyMap<string, ParameterSpec>): string {

@@ -107,9 +107,7 @@ export function encodeSafetensors(tensors: Tensors, metadata: Metadata = {}): Ui
 
 /** The file of {@link encodeSafetensors} in parts, without a copy of the tensors. */
 export function safetensorsParts(tensors: Tensors, metadata: Metadata = {}): Uint8Array[] {
-  // A tensor may compute its values in a getter, so they are read once.
-  const plain = Object.fromEntries(Object.entries(tensors).map(([name, { shape, values }]) => [name, { shape, values }]))
-  const parts = [safetensorsHead(formsOf(plain), metadata), ...Object.values(plain).map(({ values }) => bytesOf(values))]
+  const parts = [safetensorsHead(formsOf(tensors), metadata), ...Object.values(tensors).map(({ values }) => bytesOf(values))]
   fillChecksum(parts, safetensorsMark)
   return parts
 }

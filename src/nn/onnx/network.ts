@@ -156,7 +156,8 @@ export class Network {
     const parameter = value.id.slice(parameterPrefix.length)
     // Training stops if a parameter is infinite.
     const hasInfinity = weight === undefined && !isTransposed && floatsOf(tensor).some((element) => Math.abs(element) === Infinity)
-    if (hasInfinity) this.values[parameter] = floatsOf(tensor).map(finite)
+    if (hasInfinity) this.values[parameter] = derivedFrom(data, floatsOf(tensor).map(finite))
+    release(data)
     return { parameter, shape, ...(isTransposed && { isTransposed }), ...(hasInfinity && { hasInfinity }) }
   }
 

@@ -7,6 +7,7 @@ import { floatsOf, known, knownList, type Static } from '../operand.ts'
 import { gates } from '../operators/recurrent.ts'
 import type { Attribute, FileGraph, FileNode } from '../proto.ts'
 import type { Signature } from './signature.ts'
+import { derivedFrom, release } from '../../../base/memory/mapped.ts'
 
 /** For each stored tensor, the values that it was computed from. */
 export type Sources = ReadonlyMap<string, readonly string[]>
@@ -72,7 +73,7 @@ class Restorer {
 
   /** The import may overwrite the array of a tensor, so each key gets its own. */
   #store(key: string, tensor: Static): string {
-    if (!this.tensors.has(key)) this.tensors.set(key, known('float32', tensor.shape, floatsOf(tensor).slice()))
+    if (!this.tensors.has(key)) this.tensors.set(key, known('float32', tensor.shape, derivedFrom(tensor.data, floatsOf(tensor).slice())))
     return key
   }
 
@@ -103,6 +104,7 @@ class Restorer {
       const values = floatsOf(tensor)
       if (this.#scratch.length < values.length) this.#scratch = new Float32Array(values.length)
       values.set(transposeInto(this.#scratch.subarray(0, values.length), values, tensor.shape))
+      release(values)
       this.tensors.set(key, known('float32', tensor.shape.toReversed(), values))
     }
     this.#turned.set(name, this.tensors.get(key)!)
@@ -122,7 +124,7 @@ class Restorer {
       .map((key, part) => {
         const own = new Float32Array(order.length * size)
         for (const [i, gate] of order.entries()) own.set(values.subarray(part * own.length + gate * size).subarray(0, size), i * size)
-        this.#store(key, known('float32', isBias ? [rows / 2] : [rows, width], own))
+        this.#store(key, known('float32', isBias ? [rows / 2] : [rows, width], derivedFrom(values, own)))
         return this.#add('Gather', [this.#reshaped(key, [order.length, 1, size]), this.#list(order.map((_, gate) => order.indexOf(gate)))])
       })
     return this.#reshaped(this.#add('Concat', parts), tensor.shape)
