@@ -3,16 +3,17 @@
  * memory that it needs. See README.md.
  */
 import type { BenchContext, BenchRow } from '../../src/experiments/bench/bench.ts'
-import { interleave, mean, median, timePerIteration } from '../../src/experiments/bench/bench.ts'
+import { mean, median } from '../../src/experiments/bench/bench.ts'
 import type { DriverName } from '../../src/nn/runtime/compile.ts'
 import { cases, type ModelCase } from './cases.ts'
 import { cutRows } from './cut-rows.ts'
 import { drivers as allDrivers, suffix } from './drivers.ts'
 import { type FastestProduct, fastestProduct, stepFlops } from './fastest-product.ts'
 import { imagenetCases } from './imagenet-cases.ts'
+import { run as importedRows } from './imported.ts'
 import { memoryRows } from './memory-rows.ts'
-import { type Peer, startCompiled, startTfjs, startTorch } from './peers.ts'
-import { prepareStep, type TrainingStep } from './training-step.ts'
+import { compareParameters, compareWith, startCompiled, startTfjs, startTorch } from './peers.ts'
+import { prepareStep } from './training-step.ts'
 
 const only = process.env['TUTTI_BENCH_MODELS']?.split(',')
 /** Whether to measure only the steps of the models of `cases.ts`, with the default backend and next to PyTorch. */
@@ -30,7 +31,7 @@ export function versions(): Readonly<Record<string, string>> {
   return peerVersions
 }
 
-/** Measures the steps, their memory, the cost of stages, and finally the full-size models. */
+/** Measures the steps, their memory, the cost of stages, and finally the imported and the full-size models. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const isChosen = ({ name }: ModelCase): boolean => only === undefined || only.includes(name)
   const chosen = cases.filter(isChosen)
@@ -51,6 +52,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   if (isShort) return
   for (const each of chosen) yield* await memoryRows(each, context)
   for (const each of chosen) yield* await cutRows(each, context)
+  yield* importedRows(context)
   if (fullSize.length === 0) return
   await using fastest = await fastestProduct(1)
   for (const each of fullSize) {
@@ -101,28 +103,6 @@ async function stepRows(each: ModelCase, threadCount: number, fastest: FastestPr
       await peer.close()
     }
   }
-}
-
-/** @param afterRound - Gets the seconds of a step after each of tutti's rounds */
-function compareWith(
-  peer: Peer,
-  ours: TrainingStep,
-  counts: { readonly ours: number; readonly peer: number; readonly rounds: number },
-  afterRound?: (seconds: number) => Promise<unknown>,
-) {
-  const ourRound = async (): Promise<number> => {
-    const seconds = await timePerIteration(counts.ours, () => ours.run())
-    await afterRound?.(seconds)
-    return 1000 * seconds
-  }
-  return interleave(ourRound, 'missing' in peer ? undefined : async () => 1000 * (await peer.seconds(counts.peer)), counts.rounds)
-}
-
-/** @throws {Error} if the baseline's model has another number of parameters */
-async function compareParameters(name: string, ours: number, peer: Exclude<Peer, { readonly missing: string }>): Promise<void> {
-  const { parameters } = await peer.round(1)
-  if (parameters !== ours)
-    throw new Error(`models: the baseline's ${name} is another model — expected ${ours} parameters, got ${String(parameters)}`)
 }
 
 function geometricMean(rows: readonly BenchRow[], threadCount: number, driver: DriverName): BenchRow {

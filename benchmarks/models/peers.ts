@@ -1,10 +1,11 @@
-/** Starts the baselines: PyTorch, and TensorFlow.js with its Wasm backend, which is installed into its own folder on first use. */
+/** Starts and times the baselines: PyTorch, and TensorFlow.js with its Wasm backend, which is installed into its own folder on first use. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { BenchContext } from '../../src/experiments/bench/bench.ts'
+import { type BenchContext, interleave, timePerIteration } from '../../src/experiments/bench/bench.ts'
 import { PythonPeer } from '../../src/experiments/bench/python-peer.ts'
+import type { TrainingStep } from './training-step.ts'
 
 /** A running baseline, or how to install it. */
 export type Peer = PythonPeer | { readonly missing: string }
@@ -12,7 +13,13 @@ export type Peer = PythonPeer | { readonly missing: string }
 /** PyTorch with one case. */
 export function startTorch(name: string, context: BenchContext, threads = 1, more: readonly string[] = []): Promise<Peer> {
   const script = join(context.dir, 'peers', 'models.py')
-  return PythonPeer.start({ script, args: [name, ...more], install: 'pip install torch==2.13.0 numpy', threads, signal: context.signal })
+  return PythonPeer.start({
+    script,
+    args: [name, ...more],
+    install: 'pip install torch==2.13.0 numpy transformers onnxscript',
+    threads,
+    signal: context.signal,
+  })
 }
 
 /** PyTorch with a compiled model and loss. It needs a C++ compiler, and cannot compile every model. */
@@ -50,4 +57,26 @@ export async function startTfjs(name: string, context: BenchContext): Promise<Pe
     install,
     signal: context.signal,
   })
+}
+
+/** @param afterRound - Gets the seconds of a step after each of tutti's rounds */
+export function compareWith(
+  peer: Peer,
+  ours: TrainingStep,
+  counts: { readonly ours: number; readonly peer: number; readonly rounds: number },
+  afterRound?: (seconds: number) => Promise<unknown>,
+) {
+  const ourRound = async (): Promise<number> => {
+    const seconds = await timePerIteration(counts.ours, () => ours.run())
+    await afterRound?.(seconds)
+    return 1000 * seconds
+  }
+  return interleave(ourRound, 'missing' in peer ? undefined : async () => 1000 * (await peer.seconds(counts.peer)), counts.rounds)
+}
+
+/** @throws {Error} if the baseline's model has another number of parameters */
+export async function compareParameters(name: string, ours: number, peer: Exclude<Peer, { readonly missing: string }>): Promise<void> {
+  const { parameters } = await peer.round(1)
+  if (parameters !== ours)
+    throw new Error(`models: the baseline's ${name} is another model — expected ${ours} parameters, got ${String(parameters)}`)
 }

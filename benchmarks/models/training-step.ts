@@ -40,6 +40,8 @@ export interface StepOptions {
   readonly boundaries?: readonly string[]
   /** Default `own`. */
   readonly arena?: ArenaKind
+  /** Replaces the random parameters. */
+  readonly values?: Readonly<Record<string, Float32Array>>
 }
 
 /** Compiles a case and fills its inputs with reproducible values. */
@@ -61,10 +63,12 @@ export async function prepareStep(each: ModelCase, options: StepOptions): Promis
   const flat = (label: string): Float32Array<ArrayBuffer> => segment.allocate('float32', layout.length, label)
   const [parameters, gradients] = [flat('parameters'), flat('gradients')]
   const state = makeSlots(optimizer, flat)
-  initialise(model.parameters, 1, viewsByName(layout, parameters))
+  const views = viewsByName(layout, parameters)
+  initialise(model.parameters, 1, views)
+  for (const [name, given] of Object.entries(options.values ?? {})) views[name]!.set(given)
   const loss = new Float32Array(1)
   const arrays: Record<string, NumericArray> = { loss }
-  for (const [name, view] of Object.entries(viewsByName(layout, parameters))) arrays[`param:${name}`] = view
+  for (const [name, view] of Object.entries(views)) arrays[`param:${name}`] = view
   for (const [name, view] of Object.entries(viewsByName(layout, gradients))) arrays[`gradient:${name}`] = view
   graph.inputs.forEach(({ name, shape, dtype }, i) => {
     if (arrays[name] !== undefined) return

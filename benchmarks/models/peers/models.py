@@ -1,6 +1,6 @@
 """One training step of each model in PyTorch: forward, backward, update. Python 3.11 or newer, torch 2.13.0, numpy 2.
 
-    python3 models.py <case> [compile]      names: the keys of CASES below; `compile` uses torch.compile
+    python3 models.py <case> [compile | export FILE]      names: the keys of CASES below; `compile` uses torch.compile
 
 Each line `run <iterations>` on standard input answers one line `{"seconds_per_iteration": x, "peak_bytes": y, "parameters": n, ...}`. `peak_bytes` is the peak resident
 memory of the process less what it was after the imports, null where the system does not tell; `parameters` is how many the model has.
@@ -15,6 +15,7 @@ import torch
 from torch.nn import functional as F
 
 from imagenet import alexnet, mobilenet_v2, resnet, vgg16, wide_resnet
+from imported import GroupNormUNet, convnext_tiny, export, llama, token_loss
 from networks import (
     Ctr, Factorisation, Gcn, LanguageModel, Seq2Seq, Transformer, UNet, cnn3d, lenet5, perceptron, resnet20, vgg_narrow,
 )  # fmt: skip
@@ -103,14 +104,19 @@ CASES = {
     "resnet-152": (lambda: resnet((3, 8, 36, 3), True), image(2), classes(1000, 2), CE, sgd),
     "mobilenet-v2": (mobilenet_v2, image(4), classes(1000, 4), CE, sgd),
     "wrn-28-10": (wide_resnet, image(4, 32), classes(10, 4), CE, sgd),
+    "unet-group-norm": (GroupNormUNet, image(4, 64), image(4, 64), MSE, adam),
+    "convnext-tiny": (convnext_tiny, image(4), classes(1000, 4), CE, adam),
+    "llama-6x512": (llama, ids(16000, 4, 128), classes(16000, 512), token_loss, adam),
 }
 
 
 def main():
     build, make_input, make_target, loss, make_optimizer = CASES[sys.argv[1]]
     model = build()
-    model.train()
     x, target = make_input(), make_target()
+    if "export" in sys.argv[2:]:
+        export(model, x, sys.argv[-1])
+    model.train()
     optimizer = make_optimizer(model.parameters())
     parameters = sum(each.numel() for each in model.parameters())
 
