@@ -36,6 +36,15 @@ describe('rewrite', () => {
   })
 
   test.each([
+    [7, 1, [3, 3, 1]],
+    [5, 2, [3, 2]],
+    [3, 1, [3]],
+  ])('a depthwise filter of width %i with stride %i has strips of %j', (size, stride, widths) => {
+    const graph = graphOf([2, 7, 8], (image) => nn.conv2d(image, 2, size, { groups: 2, stride, padding: 2 }))
+    expect(shapesAfterRewriting(graph, 'convFilterGradient')).toEqual(widths.map((width) => [2, 1, size, width]))
+  })
+
+  test.each([
     [3, 16, 3],
     [5, 16, 16],
     [5, 8, 8],
