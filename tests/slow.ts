@@ -78,6 +78,7 @@ const slowFiles: readonly string[] = [
   'tests/compare/questions.test.ts',
   'tests/compare/scores.test.ts',
   'tests/connections/export.test.ts',
+  'tests/connections/pytorch.test.ts',
   'tests/connections/runs.test.ts',
   'tests/connections/s3.test.ts',
   'tests/connections/tables.test.ts',

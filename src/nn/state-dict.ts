@@ -36,6 +36,14 @@ export function someOf(names: readonly string[]): string {
   return names.slice(0, 4).join(', ') + (names.length > 4 ? ` and ${names.length - 4} more` : '')
 }
 
+/** Drops the tensors of all other parameters, because a new layer may take their names. */
+export function stateOfKept({ stateDict }: Imported, kept: readonly ParameterSpec[]): Pick<Imported, 'stateDict'> {
+  if (!stateDict?.tensors) return {}
+  const names = new Set([undefined, ...kept.map(({ name }) => name)])
+  const tensors = Object.entries(stateDict.tensors).filter(([, { parameter }]) => names.has(parameter))
+  return { stateDict: { ...stateDict, tensors: Object.fromEntries(tensors) } }
+}
+
 /** The trained parameters that the module does not have, such as a new head. Adapters do not count, because they are merged. */
 export function addedParameters({ parameters, stateDict }: Imported): ParameterSpec[] {
   const known = new Set(Object.values(stateDict?.tensors ?? {}).map(({ parameter }) => parameter))
@@ -43,7 +51,7 @@ export function addedParameters({ parameters, stateDict }: Imported): ParameterS
 }
 
 /** The reasons why a model does not train as in PyTorch, or why its weights do not load with `strict=True`. */
-export function stateDictWarnings(model: Imported): string[] {
+export function stateDictWarnings(model: Imported, isPreprocessed = false): string[] {
   if (model.stateDict === undefined) return []
   const { tensors, absent = [], merged = [], skipped = [] } = model.stateDict
   if (tensors === undefined)
@@ -62,6 +70,9 @@ export function stateDictWarnings(model: Imported): string[] {
       `the ONNX file lacks ${someOf(absent)}, which the model never reads by that name, so the exported weights are incomplete (load them with strict=False)`,
     )
   if (added.length > 0)
-    warnings.push(`the PyTorch module has no ${added.join(', ')} (add that layer to it before you load the exported weights)`)
+    warnings.push(
+      `the model has a new head (${added.join(', ')}), so give the PyTorch module the same layer, and load the exported weights with strict=False`,
+    )
+  if (isPreprocessed) warnings.push('tutti preprocesses the rows, so the trained weights need the same preprocessing in PyTorch')
   return warnings
 }

@@ -62,9 +62,8 @@ function originalTensors(
     throw new ConfigError(
       `export: the weights do not fit the PyTorch module — expected its own parameters, got a model in which the exporter has merged or cut ${someOf(merged)} (${exportAgain} and train again, or leave out --names)`,
     )
-  const kept = Object.entries(tensors).filter(([, { parameter }]) => parameter === undefined || parameter in values)
   return Object.fromEntries([
-    ...kept.map(
+    ...Object.entries(tensors).map(
       ([key, tensor]) =>
         [
           key,

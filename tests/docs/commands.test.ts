@@ -30,6 +30,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   ],
   [/(https|s3|postgres):\/\/|^sqlite3 |^curl |^MLFLOW|(^tutti|--) serve /, 'needs a server; tests/connections runs such commands'],
   [/^tutti export .* -o \S+\/( |$)/, 'needs the pretrained model; tests/connections/export.test.ts runs such commands'],
+  [/runs\/from-pytorch/, 'needs Python; tests/connections/pytorch.test.ts runs that page'],
   [/ --remove-kits/, 'would delete the kits of this account; tests/ssh/kits.test.ts runs it'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],

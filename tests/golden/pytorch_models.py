@@ -1,13 +1,14 @@
 """Exports tiny models from PyTorch, and records three steps of SGD on the squared error of their first output.
 
-    python tests/golden/pytorch_models.py FOLDER [NAME ...]
+    python tests/golden/pytorch_models.py tests/golden/pytorch [NAME ...]
 
-NAME.onnx has optimize=False, and NAME.default.onnx is optimised. NAME.safetensors has the inputs, the target, the output before and
+NAME.onnx.gz has optimize=False, and NAME.default.onnx.gz is optimised. NAME.safetensors has the inputs, the target, the output before and
 after training, and the trained state_dict.
 """
 import gc
+import gzip
 import sys
-import traceback
+from pathlib import Path
 
 gc.set_threshold(200_000, 50, 100)
 
@@ -16,6 +17,16 @@ from pytorch_architectures import ARCHITECTURES
 from safetensors.torch import save_file
 
 RATE = 0.05
+ALSO_OPTIMISED = ['llama', 'unet', 'lstm', 'gru', 'twins-fresh', 'norms', 'gpt2']
+
+
+def save(model, path):
+    """Leaves out the metadata that contains the paths of this machine, or that only repeats other metadata."""
+    for node in model.graph.node:
+        for entry in list(node.metadata_props):
+            if entry.key in ('pkg.torch.onnx.stack_trace', 'namespace'):
+                node.metadata_props.remove(entry)
+    Path(path).write_bytes(gzip.compress(model.SerializeToString(), mtime=0))
 
 
 def record(folder, name):
@@ -31,9 +42,10 @@ def record(folder, name):
 
     model.train(name.endswith('-training'))
     program = torch.onnx.export(model, (), kwargs=inputs, optimize=False, verbose=False, dynamic_shapes={key: {0: 'batch'} for key in inputs})
-    program.save(f'{folder}/{name}.onnx')
-    program.optimize()
-    program.save(f'{folder}/{name}.default.onnx')
+    save(program.model_proto, f'{folder}/{name}.onnx.gz')
+    if name in ALSO_OPTIMISED:
+        program.optimize()
+        save(program.model_proto, f'{folder}/{name}.default.onnx.gz')
 
     def predict(training):
         output = model.train(training)(**inputs)
@@ -54,8 +66,4 @@ def record(folder, name):
 
 if __name__ == '__main__':
     for name in sys.argv[2:] or ARCHITECTURES:
-        try:
-            record(sys.argv[1], name)
-            print('OK', name, flush=True)
-        except Exception:
-            print('FAIL', name, traceback.format_exc().split('## Exception summary')[-1][:700], flush=True)
+        record(sys.argv[1], name)

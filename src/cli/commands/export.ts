@@ -4,6 +4,8 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { TensorNaming } from '../../nn/tensor-names.ts'
 import type { FolderExport } from '../../nn/pretrained/export/export-folder.ts'
+import { stateDictWarnings } from '../../nn/state-dict.ts'
+import { warn } from '../../base/warn.ts'
 import { showLoading } from '../files/show-loading.ts'
 import type { Output } from '../terminal/output.ts'
 import type { AddCommand } from '../terminal/context.ts'
@@ -72,8 +74,10 @@ export const addExport: AddCommand = (program, { output }) => {
         throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file or a folder, got ${names}`)
       const trained = isFile ? await openNetwork(source) : await openPretrained(from, {}, output)
       if (format === 'folder') return await toFolder(trained, source, target, { adapter, base: isFile ? base : from }, output)
-      const { bytes, parameters } = await convert(trained, target, format, names)
-      if (names === 'hugging-face' && trained.origin)
+      const isForModule = names === 'hugging-face' && trained.model.stateDict?.tensors !== undefined
+      const { bytes, parameters } = await convert(isForModule ? trained.merge() : trained, target, format, names)
+      if (names === 'hugging-face' && !trained.origin) for (const text of stateDictWarnings(trained.model)) warn(text)
+      if (names === 'hugging-face' && trained.origin && !isForModule)
         output.note('the layers keep the names that they have in tutti, so transformers cannot load this file (name a folder instead)')
       const result = { source, file: resolve(target), bytes, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)

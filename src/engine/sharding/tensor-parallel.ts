@@ -132,7 +132,7 @@ function partOf(
   const roots = parameters.flatMap((spec) => (spec.update === 'nothing' ? [] : parameterPrefix + spec.name))
   const trained = dependents(graph.nodes, new Set(roots))
   const attrsOf = (node: Node): object => {
-    if (node.op === 'reshape') return { shape: part(node.attrs.shape, values.get(node.id)) }
+    if (node.op === 'reshape' || node.op === 'broadcastTo') return { shape: part(node.attrs.shape, values.get(node.id)) }
     return node.op === 'conv' && values.has(node.id) ? { ...node.attrs, groups: node.attrs.groups / ranks } : node.attrs
   }
   const before = graph.nodes.slice(0, byRows ? graph.nodes.findIndex(({ id }) => layers.has(id)) : 0)

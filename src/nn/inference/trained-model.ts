@@ -30,7 +30,7 @@ import { type Answerer, answerer } from './answerer.ts'
 import { predictRowsOf } from './predict-rows.ts'
 
 /** Options of {@link loadModel}. */
-export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
+export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text, guessParameters: kinds.flag }
 
 /** The values of loaded models whose `values` has never been read. They cannot have changed, so predictions need not compare them. */
 const unseen = new WeakMap<TrainedModel, TrainedModel['values']>()

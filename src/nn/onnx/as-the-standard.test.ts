@@ -377,3 +377,13 @@ test('a constant is rounded to float4, and other rare types are refused', async 
   expect(() => nn.importOnnx(file(withCast(22)))).toThrow('casts to the element type 22')
   expect(() => nn.importOnnx(file({ nodes: [['Cast', ['x'], ['y'], { to: 17 }]] }))).toThrow('casts to float8e4m3fn')
 })
+
+test.each([
+  ['asymmetric', 'ceil', 2],
+  ['half_pixel', 'floor', 2],
+  ['align_corners', 'round_prefer_floor', 3],
+  ['asymmetric', 'floor', 0.5],
+])('a nearest Resize with %s, %s and the factor %d copies pixels unevenly', (way, rounding, factor) => {
+  const node: FileNode = ['Resize', ['x', '', 's'], ['y'], { coordinate_transformation_mode: way, nearest_mode: rounding }]
+  return expectSame({ nodes: [node], weights: { s: [[4], [1, 1, 1, factor]] } }, [1, 1, 4])
+})

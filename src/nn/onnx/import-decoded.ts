@@ -21,7 +21,7 @@ function importModel(file: ModelProto, options: ImportOptions): ImportedModel {
   const metadata = new Map((file.metadataProps ?? []).map(({ key, value }) => [key ?? '', value ?? '']))
   const { external } = options
   const json = metadata.get(metadataKeys.model)
-  if (json === undefined) return importForeign(readGraph(file, external), options)
+  if (json === undefined) return importForeign(readGraph(file, external, options), options)
   const model = modelFromJSON(parseJson(json) as ModelJSON)
   const table = metadata.has(metadataKeys.table) ? (parseJson(metadata.get(metadataKeys.table)!) as TableJSON) : undefined
   // Files from the first release have no fingerprint.
@@ -32,7 +32,7 @@ function importModel(file: ModelProto, options: ImportOptions): ImportedModel {
       throw new DataError(
         'import: another program has changed the graph — expected the original file, because the preprocessing cannot be recovered from a graph',
       )
-    return importForeign(readGraph(file, external), options)
+    return importForeign(readGraph(file, external, options), options)
   }
   return { model, values: valuesOf(model, file, external), ...(table ? { table } : {}) }
 }

@@ -7,7 +7,7 @@ import { graphBytes, keepNotes, notesOf } from './notes.ts'
 import { type TorchModule, withModule } from './pytorch/module.ts'
 import { type Call, callOf, isRewritten, signatureOf, sourcesOf } from './pytorch/signature.ts'
 import { readTensor } from './tensor.ts'
-import type { ReadExternal } from './options.ts'
+import type { ImportOptions, ReadExternal } from './options.ts'
 import type { Static } from './operand.ts'
 
 /** The protobuf message of a whole file. */
@@ -81,7 +81,7 @@ export function notOnnx(bytes: number, cause: unknown): DataError {
  * @param external - Reads weights from external data files
  * @throws {DataError} DATA if there is no graph, or a tensor cannot be read
  */
-export function readGraph(model: ModelProto, external?: ReadExternal): FileGraph {
+export function readGraph(model: ModelProto, external?: ReadExternal, { guessParameters }: ImportOptions = {}): FileGraph {
   const { graph } = model
   if (graph === null || graph === undefined || (graph.node ?? []).length === 0) {
     throw new DataError(
@@ -102,10 +102,16 @@ export function readGraph(model: ModelProto, external?: ReadExternal): FileGraph
     types: new Map(values.map(({ name, elementType }) => [name, elementType])),
     producer: model.producerName ?? '',
   }
+  if (guessParameters) return { ...file, producer: '', nodes: file.nodes.map(withoutTraining) }
   const signature = signatureOf(notes.own)
   if (signature === undefined) return file
   const sources = new Map(values.map(({ name }, i) => [name, sourcesOf(notes.values[i])]))
   return withModule(file, signature, sources, notes.nodes.some(isRewritten))
+}
+
+/** The node without the facts that only matter for training. */
+function withoutTraining(node: FileNode): FileNode {
+  return { ...node, call: undefined, inputs: node.op === 'Dropout' ? node.inputs.slice(0, 1) : node.inputs }
 }
 
 /** Whether this is one of the two names of the standard domain. */

@@ -37,6 +37,8 @@ import type { TrainSpec } from '../options/spec.ts'
 import { present } from '../../base/present.ts'
 import { initialBackend, intraOpThreadsOf } from './backend.ts'
 import { buildProgram } from './build-program.ts'
+import { warn } from '../../base/warn.ts'
+import { stateDictWarnings } from '../../nn/state-dict.ts'
 import { checkBatch, checkCombination, type Training } from './check-combination.ts'
 import { checkRows } from './check-rows.ts'
 import { fixedCosts } from './fixed-costs.ts'
@@ -111,6 +113,7 @@ export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly
   if (table.origin) requireHead(spec)
   const { data, validation } = spec
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
+  if (!table.origin) for (const text of stateDictWarnings(model, table.preparation !== undefined)) warn(text)
   return { spec, model, whole: whole ?? model, data, table, rows: [data, validation, data.test].filter((set) => set !== undefined) }
 }
 

@@ -54,10 +54,13 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
   return { ...made, model: pinnedName(settings.model!, given) }
 }
 
-export async function openTrained({ model: name = '', maxTokens, imageSize }: RunSettings, output: Output): Promise<TrainedModel> {
+export async function openTrained(
+  { model: name = '', maxTokens, imageSize, guessParameters }: RunSettings & { readonly guessParameters?: boolean },
+  output: Output,
+): Promise<TrainedModel> {
   if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize }), output)
   const { loadModel } = await import('../../../nn/inference/trained-model.ts')
-  const trained = loadModel(findModelFile('run', name))
+  const trained = loadModel(findModelFile('run', name), present({ guessParameters }))
   if (trained.origin) output.note(`model ${originText(trained.origin)}`)
   const [fixed] = Object.keys(present({ maxTokens, imageSize }))
   if (fixed !== undefined) throw new ConfigError(`${flagOf(fixed)}: does not apply — the input of ${name} is already fixed`)

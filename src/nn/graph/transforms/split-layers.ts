@@ -101,7 +101,12 @@ function tryPlan(
       parameters.set(weight, 1)
       continue
     }
-    const dim = carries[node.op]?.({ node, dims, ranks, inputs: node.inputs.map((id) => (types.get(id) as TensorType).shape) })
+    const dim = (carries[node.op] ?? withinHeads[node.op])?.({
+      node,
+      dims,
+      ranks,
+      inputs: node.inputs.map((id) => (types.get(id) as TensorType).shape),
+    })
     if (dim === undefined) return from
     values.set(node.id, dim)
     origins.set(node.id, from)
@@ -171,4 +176,10 @@ export const carries: Partial<Record<OpName, Carries>> = {
   dropout: ({ node, dims }) => (isBatchDim(node.shape[0]) ? dims[0] : undefined),
   // Heads are independent of each other.
   batchMatmul: ({ node, dims }) => (dims[0] === dims[1] && (dims[0] as number) < node.shape.length - 2 ? dims[0] : undefined),
+}
+
+/** The parts from which imported models build rotary positions, grouped keys and the norms of heads. */
+const withinHeads: Partial<Record<OpName, Carries>> = {
+  ...{ sqrt: sameDim, reciprocal: sameDim, broadcastTo: elementwise },
+  slice: ({ node, dims }) => (node.op === 'slice' && dims[0] !== node.attrs.dim ? dims[0] : undefined),
 }

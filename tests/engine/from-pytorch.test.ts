@@ -1,0 +1,151 @@
+/** Imported models take the same three steps as in PyTorch, and return its state_dict. tests/golden/pytorch_models.py records the files. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { gunzipSync } from 'node:zlib'
+import { expect, it, onTestFinished } from 'vitest'
+import { data, loadModel, optim, train, type TrainedModel } from '../../dist/index.js'
+import { readSafetensors } from '../../src/base/files/safetensors.ts'
+import type { StoredTensor } from '../../src/nn/tensor-names.ts'
+import { tutti } from '../cli/run-command.ts'
+import { slow, slowExcept } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+
+const golden = fileURLToPath(new URL('../golden/pytorch', import.meta.url))
+const home = tempFolder('from-pytorch')
+const [saved, exported] = [join(home, 'trained.onnx'), join(home, 'trained.safetensors')]
+const rows = 4
+
+function fileOf(name: string): string {
+  const path = join(home, `${name}.onnx`)
+  writeFileSync(path, gunzipSync(readFileSync(join(golden, `${name}.onnx.gz`))))
+  return path
+}
+
+const tensorsIn = (path: string) => readSafetensors(path).tensors as Record<string, StoredTensor>
+const shapesOf = (tensors: Record<string, StoredTensor>) =>
+  Object.fromEntries(Object.entries(tensors).map(([key, { shape }]) => [key, shape]))
+const distance = (a: ArrayLike<number>, b: Float32Array): number =>
+  Math.max(...b.map((value, i) => (value === a[i] ? 0 : Math.abs(value - a[i]!))))
+
+/** The imported model, its rows, and the results of PyTorch. */
+function open(name: string) {
+  const model = loadModel(fileOf(name))
+  const recorded = tensorsIn(join(golden, `${name.split('.')[0]}.safetensors`))
+  const inputs = Object.keys(model.model.inputs).map((input) => recorded[`input/${input}`]!)
+  const rowOf = (row: number) =>
+    inputs.flatMap(({ values }) => [...values.subarray((row * values.length) / rows, ((row + 1) * values.length) / rows)])
+  const cells = [0, 1, 2, 3].flatMap(rowOf)
+  const features = Object.values(model.model.inputs).every((input) => 'dtype' in input) ? Int32Array.from(cells) : Float32Array.from(cells)
+  const shape = inputs.length === 1 ? inputs[0]!.shape : [rows, cells.length / rows]
+  const target = { dtype: 'float32', shape: recorded['target']!.shape, values: Float32Array.from(recorded['target']!.values) } as const
+  const keys = Object.keys(recorded).filter((key) => key.startsWith('state/') && !key.endsWith('num_batches_tracked'))
+  const state = Object.fromEntries(keys.map((key) => [key.slice('state/'.length), recorded[key]!]))
+  const dataset = { ...data.fromArrays({ features, shape }), target }
+  return { model, features, dataset, state, before: recorded['before']!.values, after: recorded['after']!.values }
+}
+
+/** Takes the three steps, and saves the model. @returns the warnings about PyTorch */
+async function takeSteps({ model, dataset }: ReturnType<typeof open>, system = 'solo'): Promise<string[]> {
+  const warnings: string[] = []
+  const listen = ({ message }: Error): void => void warnings.push(message)
+  process.on('warning', listen)
+  onTestFinished(() => void process.off('warning', listen))
+  const recipe = {
+    loss: 'mean-squared-error',
+    optimizer: optim.sgd({ learningRate: 0.05 }),
+    globalBatchSize: rows,
+    until: { steps: 3 },
+  } as const
+  const run = await train({ model, data: dataset, ...recipe, system, workers: system === 'solo' ? 1 : 2, intraOpThreads: 1 })
+  run.model.save(saved)
+  return warnings.filter((text) => /PyTorch|ONNX/.test(text))
+}
+
+const exportState = () => tutti('export', saved, '-o', exported, '--names', 'hugging-face')
+
+async function returnedState(): Promise<Record<string, StoredTensor>> {
+  expect(await exportState()).toMatchObject({ exitCode: 0 })
+  return tensorsIn(exported)
+}
+
+async function predict(given: TrainedModel, features: Float32Array | Int32Array) {
+  await using model = given
+  return (await model.predict(features, { batchSize: rows, intraOpThreads: 1 })).values
+}
+
+async function expectLikePyTorch({ features, before, after, state }: ReturnType<typeof open>): Promise<void> {
+  expect(distance(await predict(loadModel(saved), features), after)).toBeLessThan(1e-4 * distance(before, after))
+  const returned = await returnedState()
+  expect(shapesOf(returned)).toEqual(shapesOf(state))
+  for (const [key, { values }] of Object.entries(state)) expect(distance(returned[key]!.values, values), key).toBeLessThan(1e-5)
+}
+
+const withOwnTests = ['autoencoder', 'dropout-training', 'norms.default', 'gpt2.default']
+const names = readdirSync(golden)
+  .flatMap((file) => /^(.*)\.onnx\.gz$/.exec(file)?.[1] ?? [])
+  .filter((name) => !withOwnTests.includes(name))
+const split = { fsdp: ['llama', 'yolos', 'lstm'], gpipe: ['t5', 'mixtral', 'unet'], tp: ['mixtral', 'bert', 'yolos'] }
+const cases = Object.entries({ solo: names, ...split }).flatMap(([system, models]) => models.map((name) => [name, system] as const))
+
+it.each(cases)('%s learns with %s as in PyTorch, and returns its state_dict', slowExcept(names.indexOf('llama')), async (name, system) => {
+  const opened = open(name)
+  expect(await takeSteps(opened, system)).toEqual([])
+  await expectLikePyTorch(opened)
+})
+
+it('names the tensors that the exporter has dropped, and returns the others', async () => {
+  const opened = open('autoencoder')
+  expect(await takeSteps(opened)).toEqual([expect.stringContaining('the ONNX file lacks unused.weight, unused.bias')])
+  await expectLikePyTorch({
+    ...opened,
+    state: Object.fromEntries(Object.entries(opened.state).filter(([key]) => !key.startsWith('unused'))),
+  })
+})
+
+it.each([
+  ['norms.default', 'layers.1.weight'],
+  ['gpt2.default', 'transformer.wpe.weight'],
+])('warns that %s has lost %s, and refuses to export it', slowExcept(0), async (name, key) => {
+  expect(await takeSteps(open(name))).toEqual([expect.stringMatching(`merged or cut ${key}.*optimize=False`)])
+  expect((await exportState()).stderr).toMatch(/the weights do not fit the PyTorch module.*optimize=False/)
+})
+
+it('keeps the dropout of elements, channels and attention, but only for training', slow, async () => {
+  const opened = open('dropout-training')
+  const rates = opened.model.model.graph.nodes.flatMap((node) => (node.op === 'dropout' ? node.attrs.rate : []))
+  expect(rates).toEqual([0.5, 0.25, 0.1, 0.1, 0.1, 0.1])
+  expect(distance(await predict(opened.model, opened.features), opened.before)).toBeLessThan(1e-5)
+  expect(await takeSteps(opened, 'bsp')).toEqual([])
+})
+
+it('adds adapters to the weights that it returns', slow, async () => {
+  const opened = open('yolos')
+  expect(await takeSteps({ ...opened, model: opened.model.adapt({ rank: 2 }) })).toEqual([])
+  const returned = await returnedState()
+  const key = 'class_labels_classifier.layers.0.weight'
+  expect(shapesOf(returned)).toEqual(shapesOf(opened.state))
+  expect(distance(returned[key]!.values, opened.model.values[key]!)).toBeGreaterThan(0)
+})
+
+it('names a new head, also if the old one had the same name', slow, async () => {
+  const opened = open('gru')
+  expect(await takeSteps({ ...opened, model: opened.model.replaceHead(2) })).toEqual([
+    expect.stringContaining('new head (head.weight, head.bias)'),
+  ])
+  opened.model.replaceHead(7).save(saved)
+  expect((await returnedState())['head.weight']!.shape).toEqual([7, 6])
+})
+
+it('resumes a run of version 0.4 with the parameters that it had guessed', slow, async () => {
+  const [file, table, out] = [fileOf('gru.default'), join(home, 'rows.csv'), join(home, 'older')]
+  const cells = (row: number) => Array.from({ length: 30 }, (_, i) => Math.sin(row + i * i))
+  writeFileSync(table, Array.from({ length: 20 }, (_, row) => [...cells(row), row % 2].join()).join('\n'))
+  loadModel(file, { guessParameters: true }).save(file)
+  expect(await tutti('run', '--model', file, '--data', table, '--steps', '2', '--out', out)).toMatchObject({ exitCode: 0 })
+  const settings = JSON.parse(readFileSync(join(out, 'command.json'), 'utf8')) as object
+  expect(settings).toMatchObject({ guessParameters: false })
+  writeFileSync(join(out, 'command.json'), JSON.stringify({ ...settings, model: fileOf('gru.default'), guessParameters: undefined }))
+  expect(await tutti('run', '--resume', out, '--steps', '3')).toMatchObject({ exitCode: 0 })
+  expect(Object.keys(loadModel(out).values).join()).not.toContain('weight_ih')
+})
