@@ -1,6 +1,7 @@
 /** Imported models take the same three steps as in PyTorch, and return its state_dict. tests/golden/pytorch_models.py records the files. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
@@ -47,6 +48,8 @@ function open(name: string) {
 
 /** Takes the three steps, and saves the model. @returns the warnings about PyTorch */
 async function takeSteps({ model, dataset }: ReturnType<typeof open>, system = 'solo'): Promise<string[]> {
+  // The warnings of earlier calls arrive first.
+  await setImmediate()
   const warnings: string[] = []
   const listen = ({ message }: Error): void => void warnings.push(message)
   process.on('warning', listen)

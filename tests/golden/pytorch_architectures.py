@@ -203,6 +203,7 @@ def labelled():
 # The models whose names end in -training are exported in training mode. Those that end in -fresh get no noise.
 ARCHITECTURES = {
     'llama': lambda: (hub('LlamaForCausalLM', **DECODER, tie_word_embeddings=True), text()),
+    'neox-training': lambda: (hub('GPTNeoXForCausalLM', **TEXT, rotary_pct=0.5), dict(input_ids=ids())),
     'unet': lambda: (unet(), dict(x=floats(3, 8, 8))),
     'autoencoder': lambda: (autoencoder(), dict(x=floats(5))),
     'norms': lambda: (norms(), dict(x=floats(3, 5, 5))),

@@ -9,7 +9,7 @@ type Producer = (name: string | undefined, ...ops: string[]) => FileNode | undef
 export function joinNodes(file: FileGraph): FileGraph {
   const producers = new Map(file.nodes.map((node) => [node.outputs[0], node]))
   const producer: Producer = (name, ...ops) => {
-    const node = producers.get(name)
+    const node = name ? producers.get(name) : undefined
     return node?.domain === '' && ops.includes(node.op) ? node : undefined
   }
   return { ...file, nodes: file.nodes.map((node) => (node.domain === '' && joined(node, producer, file)) || node) }

@@ -38,6 +38,8 @@ export class RowIndices {
     const given = inputs.map((name) => this.#forBatch(name))
     const output = outputs[0] ?? ''
     if (Object.hasOwn(gatherings, op) && given[0] === undefined && given[1] !== undefined) return this.#gather(node, given[1])
+    // Constants that are repeated for every row stay in the graph, because the masks that follow from them are large.
+    if (op === 'GatherND' && this.has(inputs[1] ?? '') && this.#gather(node, given[1]!)) return true
     if (op === 'ScatterND' && this.has(inputs[1] ?? '')) return this.#assignAll(node, given[1]!)
     if (this.has(inputs[0] ?? '') && given.includes(undefined)) return this.#besideComputed(node, given[0]!)
     if (!Object.hasOwn(folds, op) || outputs.length > 1 || given.some((each, i) => each === undefined && inputs[i] !== '')) return false
@@ -64,6 +66,20 @@ export class RowIndices {
   /** Whether a name has no value in the graph, because it counts the rows of a batch. */
   has(name: string): boolean {
     return this.#known.has(name) && this.#network.get(name) === undefined
+  }
+
+  /** Gives the inputs of a node their values in the graph. @throws {RangeError} if one differs from row to row */
+  addToGraph(node: FileNode): void {
+    for (const name of node.inputs.filter((each) => this.has(each))) {
+      const tensor = this.#known.get(name)!
+      const [row, shape] = [tensor(1), shapeOf(tensor)]
+      const repeatsRow = ({ data }: Static): boolean => Array.from(data).every((element, i) => element === row.data[i % row.data.length])
+      if (shape[0] !== 'batch' || shape.slice(1).some(isBatchDim) || !probes.map(tensor).every(repeatsRow))
+        throw new RangeError('it computes with the numbers of the rows in a batch')
+      const step = new Step(this.#network, { ...node, inputs: [] })
+      const rows = step.broadcast(this.#network.materialise({ ...row, dtype: 'float32' }, step.layer), shape)
+      this.#network.set(name, computed(row.dtype === 'int64' ? step.add('toInt', [rows], {}) : rows))
+    }
   }
 
   #forBatch(name: string): ForBatch | undefined {

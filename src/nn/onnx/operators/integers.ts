@@ -2,8 +2,8 @@
  * Arithmetic on computed integers, with which text models derive masks and positions from their tokens. tutti's operators compute in
  * float32, which is exact up to 2²⁴.
  */
-import type { Value } from '../../graph/builder.ts'
-import { isBatchDim } from '../../graph/graph.ts'
+import type { GraphBuilder, Value } from '../../graph/builder.ts'
+import { elementsPerSample, isBatchDim } from '../../graph/graph.ts'
 import { axisOf, computed, known, type Operand } from '../operand.ts'
 import { type Reader, Step } from '../step.ts'
 import { alongDim } from './matmul.ts'
@@ -30,9 +30,35 @@ export function alsoForIntegers(reader: Reader, operands: number): Reader {
 /** @throws {DataError} if a value that may exceed 2²⁴ was computed in float32 */
 export function requireExact(step: Step, value: Value): void {
   const { builder } = step.network
-  for (let node = builder.node(value.id); node !== undefined; node = builder.node(node.inputs[0] ?? ''))
-    if (node.op === 'toInt')
-      throw step.fault('reads the result of integer arithmetic', 'an input of the model', 'values that may be too large')
+  for (let node = builder.node(value.id); node !== undefined; node = builder.node(node.inputs[0] ?? '')) {
+    if (node.op !== 'toInt') continue
+    if (boundOf(builder, node.id) <= 2 ** 24) return
+    throw step.fault('reads the result of integer arithmetic', 'an input of the model', 'values that may be too large')
+  }
+}
+
+/** A limit for the magnitude of a value that counts the elements of masks, such as the length of a text. Infinity for other values. */
+function boundOf(builder: GraphBuilder, id: string): number {
+  const node = builder.node(id)
+  const [first = '', second = ''] = node?.inputs ?? []
+  switch (node?.op) {
+    case 'compare':
+    case 'equals':
+      return 1
+    case 'constant':
+      return node.attrs.values.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
+    case 'add':
+    case 'sub':
+      return boundOf(builder, first) + boundOf(builder, second)
+    case 'reduceSum':
+      return boundOf(builder, first) * elementsPerSample(builder.value(first).shape)
+    case 'toInt':
+    case 'toFloat':
+    case 'reshape':
+      return boundOf(builder, first)
+    default:
+      return Infinity
+  }
 }
 
 /** Running sums, as a product with a triangular matrix. */

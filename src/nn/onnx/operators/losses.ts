@@ -16,12 +16,14 @@ function lossOf(step: Step, logs: Value): Value {
   const zero = step.constant([0])
   const isIgnored = step.add('equals', [labels], { value: step.attributes.int('ignore_index', -100) })
   const classes = step.add('toInt', [step.add('select', [isIgnored, zero, step.floats(1)], {})], {})
-  let chosen = step.add('takeAlong', [logs, step.reshape(classes, [...labels.shape, 1])], { dim: labels.shape.length })
-  if (step.has(2)) {
-    const weights = step.add('embedding', [step.reshape(step.value(2), [...step.shape(2), 1]), classes], {})
-    chosen = step.add('mul', [chosen, weights], {})
-  }
-  return step.add('select', [isIgnored, zero, step.scale(step.reshape(chosen, labels.shape), -1)], {})
+  const dim = labels.shape.length
+  const weighted = step.has(2) ? step.add('mul', [logs, step.value(2)], {}) : logs
+  const chosen = step.reshape(step.add('takeAlong', [weighted, step.reshape(classes, [...labels.shape, 1])], { dim }), labels.shape)
+  // ONNX has no label smoothing, so the exporter drops it. Only the recorded call still has it.
+  const smoothing = step.node.call?.name === 'cross_entropy_loss' ? Number(step.node.call.args[5] ?? 0) : 0
+  let loss = step.scale(chosen, smoothing - 1)
+  if (smoothing > 0) loss = step.add('sub', [loss, step.scale(step.add('reduceMean', [weighted], { dims: [dim] }), smoothing)], {})
+  return step.add('select', [isIgnored, zero, loss], {})
 }
 
 export const negativeLogLikelihood: Reader = (step) => lossOf(step, classesLast(step))
