@@ -65,10 +65,12 @@ export interface Dataset {
   readonly rows: number
   /** The features, with shape `[rows, ...]`. */
   readonly features: Tensor<FeatureDType>
-  /** `[rows]` or `[rows, k]`: int32 class numbers, or float32 or float64 values. The class −1 marks a row or position without a label. */
+  /** `[rows]` or `[rows, ...]`: int32 class numbers, or float32 or float64 values. The class −1 marks a row or position without a label. */
   readonly target?: Tensor<TargetDType>
   /** Name of the target column in the file. */
   readonly targetName?: string
+  /** The names of the target columns, if there are several. */
+  readonly targetNames?: readonly string[]
   /** The name of each class number. If it is present, the task is classification. */
   readonly classes?: readonly string[]
   readonly featureNames?: readonly string[]

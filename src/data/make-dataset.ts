@@ -32,7 +32,7 @@ export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, 
   const own = { ...names, decimal, ignoresCase, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
   // The declared types do not apply to new columns.
   const declared = 'featureNames' in changes && 'features' in changes ? undefined : dataset.declared
-  const changed = makeDataset(withListedTexts({ ...own, declared, ...changes }), knownHash)
+  const changed = makeDataset(withListedTexts({ ...own, declared, targetNames: dataset.targetNames, ...changes }), knownHash)
   return changed.rows === dataset.rows ? setFoldRule(changed, foldRuleOf(dataset)) : changed
 }
 

@@ -2,6 +2,7 @@
 import { type Dim, elementsPerSample, type Graph, isBatchDim, maskPrefix, type Node, type Shape } from './graph/graph.ts'
 import { withBatchStatistics } from './batch-norm-form.ts'
 import type { Model } from './model.ts'
+import { ancestorsOf } from './graph/prune.ts'
 
 /** The forward graph for training: every dropout has a mask input, and batch norms use the statistics of the batch. */
 export function trainingForm(model: Pick<Model, 'graph' | 'parameters'>): Graph {
@@ -26,8 +27,21 @@ function withMasks(graph: Graph): Graph {
   return { ...graph, inputs, nodes }
 }
 
-/** The forward graph for inference, without dropout nodes. Their consumers read the unmasked input instead. */
-export function inferenceForm(graph: Graph): Graph {
+/** Whether a model computes its own loss; see `own-loss.ts`. */
+export const hasOwnLoss = ({ graph }: Pick<Model, 'graph'>): boolean => graph.outputs.some(({ name }) => name === 'loss')
+
+/** A forward graph without the model's own loss and its labels. All parameters stay. */
+export function withoutLoss(graph: Graph): Graph {
+  if (!hasOwnLoss({ graph })) return graph
+  const outputs = graph.outputs.filter(({ name }) => name !== 'loss')
+  return { ...graph, inputs: graph.inputs.filter(({ name }) => name !== 'target'), nodes: ancestorsOf(graph.nodes, outputs).nodes, outputs }
+}
+
+/** The forward graph for inference. */
+export const inferenceForm = (graph: Graph): Graph => withoutDropout(withoutLoss(graph))
+
+/** Removes the dropout nodes. Their consumers read the unmasked input instead. */
+export function withoutDropout(graph: Graph): Graph {
   const replaced = new Map<string, string>()
   const resolve = (id: string): string => replaced.get(id) ?? id
   const nodes = graph.nodes.flatMap((node) => {

@@ -19,13 +19,19 @@ import { upTo } from '../base/up-to.ts'
  */
 export const lossNames = ['cross-entropy', 'binary-cross-entropy', 'mean-squared-error'] as const
 
-/** Name of a loss. */
-export type LossName = (typeof lossNames)[number]
+/** A loss that compares the output of any model with a target. */
+export type BuiltInLoss = (typeof lossNames)[number]
+
+/** Name of a loss. `model` is the loss that the model itself computes for each row. */
+export type LossName = BuiltInLoss | 'model'
+
+/** All values of {@link LossName}. */
+export const allLossNames = [...lossNames, 'model'] as const
 
 /** Checks the name of a loss. @throws {ConfigError} CONFIG if it is unknown */
 export function requireLoss(name: string): LossName {
-  const found = lossNames.find((loss) => loss === name)
-  if (found === undefined) throw new ConfigError(`loss: unknown loss ${JSON.stringify(name)} — expected one of ${lossNames.join(', ')}`)
+  const found = allLossNames.find((loss) => loss === name)
+  if (found === undefined) throw new ConfigError(`loss: unknown loss ${JSON.stringify(name)} — expected one of ${allLossNames.join(', ')}`)
   return found
 }
 
@@ -54,10 +60,15 @@ export function inShape(value: Value, shape: Shape): Value {
   return sameShape(value.shape, shape) ? value : value.builder.add('reshape', [value], { shape })
 }
 
-/** The number of loss terms per sample: the rows of logits for cross-entropy, otherwise 1. */
-export function positionsPerSample(loss: LossName, output: Shape): number {
-  const [rows] = rowsOfLogits(output)
-  return loss === 'cross-entropy' && rows !== undefined ? perSample(rows) : 1
+/** The number of loss terms per sample that a target can mark as ignored: the rows of logits. Only cross-entropy has them. */
+export function positionsPerSample(loss: LossName, output: Shape): number | undefined {
+  return loss === 'cross-entropy' ? perSample(rowsOfLogits(output)[0] ?? 1) : undefined
+}
+
+/** Whether the target of a dataset has an integer for each row of several logits. */
+export function namesClasses(target: { readonly shape: readonly number[]; readonly dtype: string }, output: Shape): boolean {
+  const [rows = 1, classes = 1, ...rest] = rowsOfLogits(output)
+  return target.dtype === 'int32' && rest.length === 0 && classes !== 1 && elementsPerSample(target.shape.slice(1)) === perSample(rows)
 }
 
 /**
@@ -65,7 +76,7 @@ export function positionsPerSample(loss: LossName, output: Shape): number {
  * @param model - The model name, for errors
  * @throws {ShapeError} SHAPE if the output does not fit the loss
  */
-export function targetType(model: string, loss: LossName, output: Shape): TensorType {
+export function targetType(model: string, loss: BuiltInLoss, output: Shape): TensorType {
   if (loss === 'mean-squared-error') return { shape: output, dtype: 'float32' }
   if (loss === 'binary-cross-entropy') {
     const outputs = elementsPerSample(output)
@@ -89,7 +100,7 @@ export interface LossInputs {
   readonly divisor: Value
 }
 
-/** Adds a loss to a graph, and returns its scalar value. */
+/** Adds a loss to a graph, and returns its scalar value. For `model`, the `output` is the loss of each row. */
 export function addLoss(builder: GraphBuilder, loss: LossName, inputs: LossInputs): Value {
   const { output, divisor } = inputs
   switch (loss) {
@@ -101,6 +112,8 @@ export function addLoss(builder: GraphBuilder, loss: LossName, inputs: LossInput
       return binaryCrossEntropy(builder, inputs)
     case 'mean-squared-error':
       return meanSquaredError(builder, inputs)
+    case 'model':
+      return partialSum(builder, output, inputs)
   }
 }
 
@@ -130,6 +143,10 @@ function meanSquaredError(builder: GraphBuilder, { output, target, weight, divis
   const dims = output.shape.map((_, d) => d).slice(1)
   const sums = builder.add('reduceSum', [builder.add('mul', [error, error], {})], { dims })
   const means = builder.add('scale', [sums], { factor: 1 / elementsPerSample(output.shape) })
-  const total = builder.add('reduceSum', [builder.add('mul', [means, weight], {})], { dims: [0] })
+  return partialSum(builder, means, { weight, divisor })
+}
+
+function partialSum(builder: GraphBuilder, losses: Value, { weight, divisor }: Pick<LossInputs, 'weight' | 'divisor'>): Value {
+  const total = builder.add('reduceSum', [builder.add('mul', [losses, weight], {})], { dims: [0] })
   return builder.add('div', [total, divisor], {})
 }

@@ -4,16 +4,17 @@
  */
 import { ConfigError } from '../base/errors.ts'
 import type { GraphBuilder, Value } from './graph/builder.ts'
-import { type LossInputs, type LossName, lossNames, positionRows } from './losses.ts'
+import { elementsPerSample } from './graph/graph.ts'
+import { addLoss, allLossNames, inShape, type LossInputs, type LossName, positionRows } from './losses.ts'
 
 interface Metric {
   readonly better: 'higher' | 'lower'
   /** The minimum and maximum value. */
   readonly range: readonly [number, number]
-  /** The losses that the metric can be used with. */
+  /** The losses that the metric can be used with. The first is its usual one. */
   readonly losses: readonly LossName[]
   /** Adds the nodes that compute the metric's sums for a batch. Absent if the metric depends only on the loss. */
-  tally?(builder: GraphBuilder, inputs: Omit<LossInputs, 'divisor'>): Value
+  tally?(builder: GraphBuilder, inputs: Omit<LossInputs, 'divisor'>, loss?: LossName): Value | undefined
   /**
    * Computes the score over all rows.
    * @param loss - Mean loss
@@ -25,16 +26,30 @@ interface Metric {
 
 /** All metrics by name. */
 export const metrics = {
-  /** Fraction of the positions at which the target has the largest logit. */
+  /** Fraction of the positions at which the target has the largest logit. With binary cross-entropy, the fraction of right labels. */
   accuracy: {
     better: 'higher',
     range: [0, 1],
-    losses: ['cross-entropy'],
-    tally(builder, inputs) {
+    losses: ['cross-entropy', 'binary-cross-entropy', 'model'],
+    tally(builder, inputs, loss?: LossName) {
+      if (loss === 'binary-cross-entropy') return labelCounts(builder, inputs, 'all')
       const { output, target, weight } = positionRows(builder, inputs)
-      return builder.add('correctCount', [output, target, weight], {})
+      const correct = builder.add('correctCount', [output, target, weight], {})
+      if (loss !== 'model') return correct
+      // The divisor of this loss counts rows, so the positions that are not ignored need their own sum.
+      const ignored = builder.add('clip', [builder.add('toFloat', [target], {})], { min: -1, max: 0 })
+      const counted = builder.add('add', [weight, builder.add('mul', [weight, ignored], {})], {})
+      return listOf(builder, [correct, builder.add('reduceSum', [counted], { dims: [0] })])
     },
-    value: (_, tally, weight) => (tally[0] as number) / weight,
+    value: (_, tally, weight) => (tally[0] as number) / (tally[1] ?? weight),
+  },
+  /** The F1 score of all labels together (micro average). A label is predicted if its logit is above 0. */
+  f1: {
+    better: 'higher',
+    range: [0, 1],
+    losses: ['binary-cross-entropy', 'model'],
+    tally: (builder, inputs) => labelCounts(builder, inputs, 'positive'),
+    value: (_, tally) => (tally[1] === 0 ? 0 : tally[0]! / tally[1]!),
   },
   /** exp(mean loss), the usual metric for language models. */
   perplexity: { better: 'lower', range: [1, Infinity], losses: ['cross-entropy'], value: (loss) => Math.exp(loss) },
@@ -42,7 +57,7 @@ export const metrics = {
   meanIou: {
     better: 'higher',
     range: [0, 1],
-    losses: ['cross-entropy'],
+    losses: ['cross-entropy', 'model'],
     tally(builder, inputs) {
       const { output, target, weight } = positionRows(builder, inputs)
       return builder.add('classCounts', [output, target, weight], {})
@@ -50,9 +65,18 @@ export const metrics = {
     value: (_, tally) => meanIntersectionOverUnion(tally),
   },
   /** The mean loss itself. */
-  loss: { better: 'lower', range: [0, Infinity], losses: lossNames, value: (loss) => loss },
+  loss: { better: 'lower', range: [0, Infinity], losses: allLossNames, value: (loss) => loss },
   /** Root mean squared error. */
-  rmse: { better: 'lower', range: [0, Infinity], losses: ['mean-squared-error'], value: (loss) => Math.sqrt(loss) },
+  rmse: {
+    better: 'lower',
+    range: [0, Infinity],
+    losses: ['mean-squared-error', 'model'],
+    tally(builder, inputs, loss?: LossName) {
+      if (loss !== 'model') return undefined
+      return addLoss(builder, 'mean-squared-error', { ...inputs, divisor: builder.add('fill', [], { value: 1, shape: [] }) })
+    },
+    value: (loss, tally: ArrayLike<number> = [], weight: number = 1) => Math.sqrt(tally.length > 0 ? tally[0]! / weight : loss),
+  },
 } as const satisfies Readonly<Record<string, Metric>>
 
 /** Name of a metric. */
@@ -69,7 +93,9 @@ export function isBetter(name: MetricName, value: number, than: number): boolean
 }
 
 /** @throws {ConfigError} CONFIG if `value`, the goal of a run, is outside the range of the metric */
-export function requireReachable(name: MetricName, value: number): void {
+export function requireReachable(name: MetricName, value: number, loss?: unknown): void {
+  // The user's own loss may be negative.
+  if (name === 'loss' && loss === 'model') return
   const [least, most] = metricOf(name).range
   if (value >= least && value <= most) return
   const expected = most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`
@@ -105,4 +131,23 @@ function meanIntersectionOverUnion(counts: ArrayLike<number>): number {
     present++
   }
   return present === 0 ? 0 : sum / present
+}
+
+/** The right labels and all labels. With `positive`, it counts the predicted and the true ones, so a label that is both counts twice. */
+function labelCounts(builder: GraphBuilder, inputs: Omit<LossInputs, 'divisor'>, of: 'all' | 'positive'): Value {
+  const shape = ['batch', elementsPerSample(inputs.output.shape)] as const
+  const weights = builder.add('broadcastTo', [inShape(inputs.weight, ['batch', 1])], { shape })
+  // The gradient of ReLU keeps the weights of the values above 0.
+  const wherePositive = (x: Value): Value => builder.add('reluGradient', [builder.add('relu', [inShape(x, shape)], {}), weights], {})
+  const sumOf = (x: Value): Value => builder.add('reduceSum', [x], { dims: [0, 1] })
+  const predicted = wherePositive(inputs.output)
+  const actual = wherePositive(builder.add('sub', [inputs.target, builder.add('fill', [], { value: 0.5, shape: [] })], {}))
+  const wrong = sumOf(builder.add('abs', [builder.add('sub', [predicted, actual], {})], {}))
+  const all = sumOf(of === 'all' ? weights : builder.add('add', [predicted, actual], {}))
+  return listOf(builder, [builder.add('sub', [all, wrong], {}), all])
+}
+
+function listOf(builder: GraphBuilder, scalars: readonly Value[]): Value {
+  const elements = scalars.map((scalar) => inShape(scalar, [1]))
+  return builder.add('concat', elements, { dim: 0 })
 }

@@ -32,7 +32,7 @@ export interface Predictions {
   readonly values: F32
   /** The most likely class of each row. Only for classifiers with named classes. */
   readonly labels?: readonly string[]
-  /** The probability of each class, row by row, in the order of the model's `classes`. Only for classifiers with named classes. */
+  /** The probability of each class, row by row, in the order of the model's `classes`. Only for named classes, and for several labels. */
   readonly probabilities?: F32
   /** The continuation of each prompt. Only for language models; `values` then has its tokens, followed by the end token. */
   readonly texts?: readonly string[]

@@ -1,5 +1,6 @@
 import { outputNamed } from './graph/graph.ts'
 import type { Model } from './model.ts'
+import type { F32 } from '../base/memory/dtype.ts'
 
 /** What a classifier outputs: probabilities, log-probabilities, or logits (`'scores'`). */
 export type Scores = 'probabilities' | 'logarithms' | 'scores'
@@ -36,4 +37,11 @@ export function toProbabilities(all: number[] | Float64Array, start: number, end
   for (let at = start; at < end; at++) most = Math.max(most, all[at]!)
   for (let at = start; at < end; at++) sum += all[at] = Math.exp(all[at]! - most)
   for (let at = start; at < end; at++) all[at]! /= sum
+}
+
+/** Converts the outputs of a model with several labels to the probability of each label. */
+export function labelProbabilities({ graph }: Pick<Model, 'graph'>, outputs: F32): F32 {
+  const id = outputNamed(graph, 'output').value
+  const hasSigmoid = graph.nodes.some((node) => node.id === id && node.op === 'sigmoid')
+  return hasSigmoid ? outputs : outputs.map((logit) => 1 / (1 + Math.exp(-logit)))
 }

@@ -3,7 +3,8 @@ import { DataError } from '../base/errors.ts'
 import * as nn from './index.ts'
 import { requireTokens, tokenRanges } from './token-range.ts'
 
-const rowsOf = (model: nn.Model, input: string) => tokenRanges(model.graph, input).map((range) => range?.rows)
+const rowsOf = (model: nn.Model, input: string) =>
+  tokenRanges(model.graph, input).map((range) => (typeof range === 'object' ? range.rows : undefined))
 
 describe('tokenRanges', () => {
   test('are the row counts of the embedding table that an input indexes', () => {

@@ -1,6 +1,6 @@
 import { DataError } from '../base/errors.ts'
 import { elementCount, elementsPerSample, isBatchDim, parameterPrefix, perSample, plainStrides } from './graph/graph.ts'
-import type { Graph, Node, Shape } from './graph/graph.ts'
+import type { Graph, Node, NodeOf, Shape } from './graph/graph.ts'
 import { upTo } from '../base/up-to.ts'
 import { readStrided } from './graph/ops/broadcast.ts'
 
@@ -9,6 +9,8 @@ export interface TokenRange {
   /** Name of the table's parameter, or of the layer that uses it. */
   readonly table: string
   readonly rows: number
+  /** Set if the ids are the classes of an imported loss: the one that it ignores. */
+  readonly ignored?: number
 }
 
 /**
@@ -42,6 +44,11 @@ export function tokenRanges(graph: Graph, input: string): TokenRanges {
       for (const place of places.get(second) ?? []) if (range.rows < limitOf(ranges[place])) ranges[place] = range
       continue
     }
+    const labels = node.op === 'takeAlong' ? ignoreTest(graph, second) : undefined
+    if (labels) {
+      const range = { table: tableName(first, node), rows: Number(shapes.get(first)?.at(-1)), ignored: labels.attrs.value }
+      for (const place of places.get(labels.inputs[0]!) ?? []) if (range.rows < limitOf(ranges[place])) ranges[place] = range
+    }
     const elements = places.get(first)
     if (elements && isJoinedId(node)) {
       for (const place of elements) ranges[place] = 'exact'
@@ -64,11 +71,21 @@ export function requireTokens(values: ArrayLike<number>, ranges: TokenRanges, wh
   for (let i = 0; i < values.length; i++) {
     const value = values[i] as number
     const range = ranges[i % ranges.length]
-    if (range === 'number') continue
+    if (range === 'number' || (typeof range === 'object' && value === range.ignored)) continue
     if (Number.isInteger(value) && Math.abs(value) < limitOf(range) && (value >= 0 || typeof range !== 'object')) continue
     const [row, column] = [firstRow + Math.floor(i / ranges.length), i % ranges.length]
     throw new DataError(`${what} — expected ${rangeText(range)}, got ${value} in row ${row}, column ${column}`, { row, column, value })
   }
+}
+
+/** If the indices are the labels of an imported loss: the node that compares those with the ignored one. */
+function ignoreTest({ nodes }: Graph, indices: string): NodeOf<'equals'> | undefined {
+  let node = nodes.find(({ id }) => id === indices)
+  for (const op of ['reshape', 'toInt', 'select']) {
+    const source = node?.op === op ? node.inputs[0] : undefined
+    node = nodes.find(({ id }) => id === source)
+  }
+  return node?.op === 'equals' ? node : undefined
 }
 
 function limitOf(range: TokenRanges[number]): number {
@@ -77,6 +94,7 @@ function limitOf(range: TokenRanges[number]): number {
 }
 
 function rangeText(range: TokenRanges[number]): string {
+  if (typeof range === 'object' && range.ignored !== undefined) return `classes from 0 to ${range.rows - 1}, or ${range.ignored}`
   if (typeof range === 'object') return `integers from 0 to ${range.rows - 1} (rows of ${range.table})`
   return range === 'exact' ? `integers below ${exactLimit} (they share a float32 row with other numbers)` : 'integers'
 }

@@ -59,6 +59,10 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly isLegacy?: boolean
   /** Whether tutti 0.4.0 or older started this run. Its checkpoint needs the same rows: guessed types, `olderDates`, and times in UTC. */
   readonly isUntyped?: boolean
+  /** The arrays of an archive that form a row. */
+  readonly inputs?: readonly string[] | undefined
+  /** Several target columns or arrays, in place of `target`. */
+  readonly targets?: readonly string[] | undefined
   /** The columns that keep their exact texts. */
   readonly keys?: readonly string[] | undefined
   /** Whether the model may rely on the number and the order of the columns, so that `detect` stays `basic`. */
@@ -93,7 +97,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { image, isLegacy, fixesColumns, readBy } = settings
   const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
   const options = {
-    ...present({ target, rows, keys }),
+    ...present({ target, rows, keys, inputs: settings.inputs, targets: settings.targets }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
     ...readerOptions(settings),
     ...present({ detect }),

@@ -30,6 +30,7 @@ import {
 import { parseFault, parseHosts, parseNetwork, parsePartition, parseSchedule } from './parse-experiment.ts'
 import { workerOptionNames } from '../../base/worker-option-names.ts'
 import { parsePorts } from '../../fabric/hosts/ports.ts'
+import { allLossNames } from '../../nn/losses.ts'
 
 /** One flag. */
 export interface RunOption {
@@ -111,6 +112,11 @@ const rows = {
     value: 'model',
     doc: `hidden layer sizes, such as mlp:64,32, cnn for images, a file that exports a model, or one to fine-tune: hf:NAME, a folder or an .onnx file (default: ${ownDefaults.network.name})`,
     parse: String,
+  },
+  loss: {
+    value: 'name',
+    doc: 'cross-entropy, binary-cross-entropy, mean-squared-error, or model for the output loss of an .onnx file (default: by the model and the target)',
+    parse: parseOneOf(allLossNames),
   },
   rows: { value: 'n', doc: 'use only the first n training rows (500, 10k, 1M)', parse: parseSize },
   ...ofTrain({ seed: {} }),

@@ -23,7 +23,7 @@ export function untilOf({ epochs, steps, until }: TrainingSettings, workload: An
     const metric = workload.kind === 'agent' ? 'return' : metricOfWorkload(workload)
     if (![metric, `test${capital(metric)}`].includes(until.metric))
       throw new ConfigError(`--until: ${workload.id} has no metric ${until.metric} — expected ${metric}, such as ${metric}=${until.value}`)
-    if (workload.kind === 'deep') requireReachable(metricOfWorkload(workload), until.value)
+    if (workload.kind === 'deep') requireReachable(metricOfWorkload(workload), until.value, workload.recipe.loss)
   }
   const chosen = present({ epochs, steps, metric: until?.value })
   return Object.keys(chosen).length === 0 ? undefined : chosen

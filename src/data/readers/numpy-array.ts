@@ -106,11 +106,12 @@ export async function openArray(content: Content, path: string): Promise<StoredA
     })
     return names ? { shape: own, values: [], fields: columns } : { shape: own, values: columns[0] }
   }
+  let whole: U8 | undefined
   async function* blocks(firstRow: number, endRow: number): AsyncGenerator<NumpyArray> {
     const size = isByColumns ? Math.min(mostBlockBytes, Math.max(blockBytes, 2 ** 16 * width)) : blockBytes
     const blockRows = Math.max(1, Math.min(endRow - firstRow, Math.floor(size / Math.max(1, rowBytes))))
     const mend = 'save it without compression, or as np.ascontiguousarray(array)'
-    const whole = isByColumns && content.sizeBytes === undefined ? await allBytes(mend, 1) : undefined
+    whole ??= isByColumns && content.sizeBytes === undefined ? await allBytes(mend, 1) : undefined
     requireWhole(`a row of ${basename(path)}`, rowBytes, { mend: 'save an array with one row per index of its first dimension' })
     const buffer = new Uint8Array(blockRows * rowBytes)
     for (const range of cutRange({ start: firstRow, end: endRow }, blockRows)) {

@@ -9,6 +9,8 @@ export interface NumpyElement {
   /** Set for 64-bit integers, which `read` may round. */
   readonly readExact?: (view: DataView, at: number) => bigint
   readonly isByte?: boolean
+  /** Set for integers and booleans. */
+  readonly isWhole?: boolean
   /** Whether a `Float32Array` or `Float64Array` can use the bytes as they are. */
   readonly isNativeFloat?: boolean
   readonly isText?: boolean
@@ -63,10 +65,18 @@ export function numpyElement(descr: string): NumpyElement | undefined {
   if (read && size === 8 && kind !== 'f') {
     const readExact = (view: DataView, at: number): bigint =>
       kind === 'u' ? view.getBigUint64(at, isLittle) : view.getBigInt64(at, isLittle)
-    return { sizeBytes: size, readExact, read: (view, at) => read(view, at, isLittle) }
+    return { sizeBytes: size, isWhole: true, readExact, read: (view, at) => read(view, at, isLittle) }
   }
   const isNativeFloat = kind === 'f' && size >= 4 && isLittle
-  return read && { sizeBytes: size, isNativeFloat, isByte: kind === 'u' && size === 1, read: (view, at) => read(view, at, isLittle) }
+  return (
+    read && {
+      sizeBytes: size,
+      isWhole: kind !== 'f',
+      isNativeFloat,
+      isByte: kind === 'u' && size === 1,
+      read: (view, at) => read(view, at, isLittle),
+    }
+  )
 }
 
 function timeElement(kind: 'M' | 'm', isLittle: boolean, many: number, time: string | undefined): NumpyElement | undefined {

@@ -5,13 +5,12 @@ import { bytesPerElement } from '../../base/memory/dtype.ts'
 import type { Dataset } from '../dataset.ts'
 import { rowLength } from '../disk/lazy-tensor.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
-import { excerpt, fileFault, noRows } from '../files/file-fault.ts'
+import { excerpt, noRows } from '../files/file-fault.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { hasBlurred, losesRange } from '../needs-float64.ts'
-import type { RowRange } from '../rows/row-numbers.ts'
 import { sparseFeatures, takeSparse } from '../sparse.ts'
 import { extrapolate } from './estimate-lines.ts'
-import { LabelColumn } from './label-column.ts'
+import { fault, labelsLike } from './numpy-labels.ts'
 import type { ArchiveArrays, StoredMatrix } from './numpy-archive.ts'
 import type { StoredArray } from './numpy-array.ts'
 import { partFault, type Parts } from './parts.ts'
@@ -42,7 +41,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
   const expected = Math.max(0, Math.min(left, all - skip))
   requireRoomToStore(expected, width * bytesPerElement(dtype), `${basename(path)}, ${grouped(expected)} rows × ${width}`)
   const writer = new RowWriter(dtype, expected * width)
-  const labels = new LabelColumn({ ...options, dtype: options.labelsDtype ?? options.dtype })
+  const labels = first.labels && labelsLike(first.labels, first.rows.shape[0] ?? 0, options)
   let extremes: readonly number[] = []
   parts.restart()
   for (const name of parts.files) {
@@ -61,7 +60,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
       }
       writer.append(values as ArrayLike<number>)
     }
-    if (file.labels) await addLabels(labels, name, file.labels, rows, range)
+    if (file.labels) await labels?.add(name, file.labels, rows, range)
     parts.count(name, range.end - range.start, range.start)
     skip -= range.start
     left -= range.end - range.start
@@ -71,7 +70,7 @@ export async function denseDataset(source: DenseSource, options: ArrayOptions, i
   return makeDataset({
     name: options.name ?? basename(path),
     features: writer.finish(row.length > 0 ? row : [1]),
-    ...(first.labels && labels.finish()),
+    ...labels?.finish(),
     normalize: options.normalize ?? { scale: dtype === 'uint8' && row.length > 1 ? 1 / 255 : 1, shift: 0 },
     // A range of rows may not reveal that float32 loses too much, so the source records the dtype.
     source: isExact
@@ -93,12 +92,12 @@ export async function sparseDataset(
   const end = Math.min(all, start + (options.rows ?? all))
   if (end <= start) throw emptyArrayFault(path, matrix.shape)
   const some = end - start === all ? rows : takeSparse(rows, { start, end })
-  const column = new LabelColumn({ ...options, dtype: options.labelsDtype ?? options.dtype })
-  if (labels) await addLabels(column, path, labels, all, { start, end })
+  const column = labels && labelsLike(labels, all, options)
+  if (labels) await column?.add(path, labels, all, { start, end })
   return makeDataset({
     name,
     features: sparseFeatures(options.dtype === 'float64' ? { ...some, values: Float64Array.from(some.values) } : some, width, name),
-    ...(labels && column.finish()),
+    ...column?.finish(),
     normalize: options.normalize,
   })
 }
@@ -123,31 +122,6 @@ function extremesOf(values: Float64Array): readonly number[] {
   return least <= most ? [least, most, worst] : []
 }
 
-async function addLabels(column: LabelColumn, path: string, labels: StoredArray, rows: number, { start, end }: RowRange): Promise<void> {
-  const width = rowLength(labels)
-  const count = labels.names ? 0 : (labels.shape[0] ?? 1) * width
-  if (count !== rows) throw fault(path, 'the labels do not match the rows', `${rows} labels`, `${count}`, 'give one label per row')
-  // The labels may have any shape, such as 1 × rows.
-  let row = start - (start % width)
-  for await (const { values } of labels.blocks(row / width, Math.ceil(end / width)))
-    for (let at = 0; at < values.length && row < end; at++, row++) {
-      const value = values[at]
-      if (row < start) continue
-      if (typeof value === 'number' && !column.wantsText && Number.isFinite(value)) {
-        // Adding 0 turns −0 into 0, as a conversion to text and back would.
-        column.addNumber(value + 0)
-        continue
-      }
-      const expected = column.add(typeof value === 'string' ? value.normalize('NFC') : String(value))
-      if (expected !== undefined)
-        throw fault(path, `label ${row} cannot be used`, expected, excerpt(String(value)), 'correct the labels, or classes')
-    }
-}
-
 function emptyArrayFault(path: string, shape: readonly number[]): Error {
   return noRows({ area: 'numpy', path, byte: 0 }, `an array of ${shape.join(' × ') || 'no dims'}`, 'check the array and skipRows')
-}
-
-function fault(path: string, what: string, expected: string, got: string, mend: string): Error {
-  return fileFault({ area: 'numpy', path, byte: 0, what, expected, got, mend })
 }

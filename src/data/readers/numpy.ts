@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
-import { kinds } from '../../base/option-checks.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { type Kind, kinds } from '../../base/option-checks.ts'
 import type { Dataset } from '../dataset.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { memberContent, openContent } from '../files/content.ts'
@@ -9,18 +10,18 @@ import type { ZipEntry } from '../files/zip-entries.ts'
 import { changeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
-import { type ArchiveArrays, archiveArrays } from './numpy-archive.ts'
+import { type ArchiveArrays, archiveArrays, archiveMembers, type ArrayNames } from './numpy-archive.ts'
 import { type NumpyArray, openArray, type StoredArray } from './numpy-array.ts'
 import { denseDataset, type OpenArrays, sparseDataset } from './numpy-rows.ts'
 import { partFault, Parts } from './parts.ts'
-import type { Reader } from './reader.ts'
+import { type Reader, textList } from './reader.ts'
 import { type ArrayOptions, numbersAmong, tableOptions } from './table-options.ts'
+import { partFiles } from '../files/part-files.ts'
 
 /** Options for reading NumPy files. The column options apply to structured arrays, and to 2-D arrays whose `target` is a column. */
-export interface NumpyOptions extends ArrayOptions {
-  /** A `.npy` file with the targets, or the name of their array in an `.npz` archive. */
-  readonly labels?: string
-}
+export interface NumpyOptions extends ArrayOptions, ArrayNames {}
+
+const someNames: Kind = { expected: 'the names of arrays', fits: (value) => textList.fits(value) && (value as unknown[]).length > 0 }
 
 /**
  * Reads an array of rows (`.npy`), a SciPy sparse matrix, or an `.npz` archive. An archive contains `x` and `y`, or `x_train` and `y_train`
@@ -30,7 +31,7 @@ export const numpy: Reader<NumpyOptions> = {
   id: 'numpy',
   title: 'NumPy arrays (.npy, .npz), sparse matrices of SciPy (.npz)',
   extensions: ['.npy', '.npz'],
-  options: { ...tableOptions, labels: kinds.text, labelsDtype: tableOptions['dtype'] },
+  options: { ...tableOptions, labels: kinds.text, inputs: someNames, targets: textList, labelsDtype: tableOptions['dtype'] },
   detect: (head) => isArray(head) || isArchive(head),
   joinsParts: true,
   read: readNumpy,
@@ -45,6 +46,27 @@ const isArchive = (head: Uint8Array): boolean => startOf(head).startsWith('PK\x0
 export async function numpyRows(path: string, options: NumpyOptions): Promise<number> {
   await using file = await openNumpy(path, withLabels(path, options), {})
   return file.rows.shape[0] ?? 0
+}
+
+/** The shapes of the numeric arrays in an archive, or in its first part, by their names in lower case. Undefined for other files. */
+export async function arrayShapes(source: string): Promise<Map<string, readonly number[]> | undefined> {
+  const path = partFiles(source)?.[0] ?? source
+  if (!isArchive(await readHead(path, 256))) return undefined
+  const archive = await openFileBytes(path, {})
+  try {
+    const shapes = new Map<string, readonly number[]>()
+    for (const [name, entry] of (await archiveMembers(archive, path)) ?? []) {
+      await using content = await memberContent(archive, entry, path, {})
+      // An archive may also have Python objects, which no model reads.
+      const array = await openArray(content, path).catch((error: unknown) =>
+        error instanceof DataError ? undefined : Promise.reject(error),
+      )
+      if (array && !array.names && !array.elements[0].isText) shapes.set(name, array.shape)
+    }
+    return shapes
+  } finally {
+    await archive.close()
+  }
 }
 
 async function readNumpy(path: string, given: NumpyOptions = {}, context: ReadContext = {}, parts = new Parts([path])): Promise<Dataset> {
@@ -66,7 +88,10 @@ async function readNumpy(path: string, given: NumpyOptions = {}, context: ReadCo
 }
 
 /** Reads the headers of the arrays in a file. */
-async function openNumpy(path: string, { labels }: NumpyOptions, context: ReadContext): ReturnType<OpenArrays> {
+async function openNumpy(path: string, options: NumpyOptions, context: ReadContext): ReturnType<OpenArrays> {
+  const { labels, inputs, targets } = options
+  if (targets && labels !== undefined)
+    throw new ConfigError(`numpy: the target is named twice — expected only targets, got also '${labels}'`)
   const opened: AsyncDisposable[] = []
   let archive: FileBytes | undefined
   const close = async (): Promise<void> => {
@@ -79,10 +104,13 @@ async function openNumpy(path: string, { labels }: NumpyOptions, context: ReadCo
     return await openArray(content, typeof source === 'string' ? source : `${path}/${source.name}`)
   }
   try {
-    if (isArray(await readHead(path, 8)))
+    const isSingle = isArray(await readHead(path, 8))
+    if (isSingle && (inputs ?? targets))
+      throw new ConfigError(`numpy: inputs and targets name the arrays of an archive — expected an .npz file, got ${path} (use np.savez)`)
+    if (isSingle)
       return { rows: await open(path), labels: labels === undefined ? undefined : await open(labels), [Symbol.asyncDispose]: close }
     archive = await openFileBytes(path, context)
-    return { ...(await archiveArrays(archive, path, labels, open)), [Symbol.asyncDispose]: close }
+    return { ...(await archiveArrays(archive, path, options, open)), [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()
     throw error

@@ -42,6 +42,10 @@ function resultOf(read: (options: Options) => data.Dataset | Promise<data.Datase
 const fileResult = (name: string, content: string | Uint8Array, base: Options = {}): Result =>
   resultOf((options) => data.readFile(save(name, content), { ...base, ...options }))
 
+const archive = resultOf((options) =>
+  data.readFile(new URL('../../../tests/golden/own-losses/shop.npz', import.meta.url).pathname, { inputs: ['prices'], ...options }),
+)
+
 const unused = 'has no effect'
 const naming: Cases = {
   name: { value: 'other' },
@@ -165,6 +169,14 @@ it('numpy', async () => {
     cases: {
       ...common,
       labels: { value: labels, result: alone },
+      inputs: [
+        { value: ['ids'], result: archive },
+        { value: ['x'], rejected: 'expected an .npz file' },
+      ],
+      targets: [
+        { value: ['weight'], result: archive },
+        { value: ['y'], rejected: 'named twice' },
+      ],
       labelsDtype: { value: 'float32', with: { task: 'regression', dtype: 'float64' } },
       target: [
         { value: 1, result: alone },

@@ -16,18 +16,21 @@ import type { IdxOptions } from './idx.ts'
 import { readerById, readers, type ReaderId, type ReaderOptions } from './index.ts'
 import type { LibsvmOptions } from './libsvm.ts'
 import { Parts } from './parts.ts'
-import type { Reader, ReadOptions } from './reader.ts'
+import { type Reader, type ReadOptions, textList } from './reader.ts'
 import { type SelectingOptions, type TableOptions, withTargetAs } from './table-options.ts'
 import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
 import { filesOf } from './splits/file-split.ts'
+import { withTargetColumns } from './target-columns.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
   readonly reader?: R
   /** The SQL whose result is read, for a `postgres://` address. */
   readonly query?: string
+  /** Several target columns of a table, or target arrays of an `.npz` archive. Their numbers stay unchanged, and get no class names. */
+  readonly targets?: readonly string[]
 } & ReaderOptions[R]
 
 /**
@@ -62,7 +65,12 @@ export async function readFile<R extends ReaderId = ReaderId>(
     throw new ConfigError(
       faultText(`data: unknown reader '${id}'`, `one of ${Object.keys(readers).join(', ')}`, `'${id}'`, 'correct the option reader'),
     )
-  return readWith(reader, path, rest, context)
+  const { targets, ...others } = rest as TableOptions & Pick<ReadFileOptions, 'targets'>
+  if (targets === undefined || reader.id === 'numpy' || !('ignore' in reader.options)) return readWith(reader, path, rest, context)
+  requireKind('readFile', 'targets', textList, targets)
+  const other = (['target', 'label', 'classes', 'task'] as const).find((name) => others[name] !== undefined)
+  if (other) throw new ConfigError(`readFile: targets and ${other} exclude each other — expected one of them (leave out ${other})`)
+  return withTargetColumns(await readWith<TableOptions>(reader, path, { ...others, target: 'none' }, context), targets)
 }
 
 /** Reads delimited text, with or without a header; see {@link CsvOptions}. */

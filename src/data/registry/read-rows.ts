@@ -90,7 +90,7 @@ async function readOwnParts(
 /** Reader options that make a range of rows equal to the same rows of the whole dataset. */
 function optionsFor({ reader, options }: FileSource, { classes, categories, dates, width, targetDtype }: KnownRows): object {
   // The task and the classes are passed in, because the reader would otherwise infer them from this range alone.
-  const task = classes ? { classes } : targetDtype === undefined ? {} : { task: 'regression' }
+  const task = classes ? { classes } : targetDtype === undefined || targetDtype === 'int32' ? {} : { task: 'regression' }
   if (reader === 'libsvm') return { ...options, ...task, dims: width }
   return { ...options, ...task, ...(categories && { categories }), ...(dates && { dates }) }
 }

@@ -1,16 +1,16 @@
 /** Trains a network on one worker, without communication. Federated clients and the trials of a search use it. */
 import { textLength } from '../../data/text-length.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { elementCount, elementsPerSample, type Graph, outputNamed } from '../../nn/graph/graph.ts'
+import { elementCount, elementsPerSample, type Graph } from '../../nn/graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
 import { compileByLength } from '../../nn/compile-by-length.ts'
-import { type LossName, targetType } from '../../nn/losses.ts'
+import type { LossName } from '../../nn/losses.ts'
 import { type MetricName, metricOf } from '../../nn/metrics.ts'
 import { inputType, type Model, modelFromJSON, type ModelJSON } from '../../nn/model.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { ScheduleSpec } from '../../nn/schedule.ts'
-import { evaluationGraph, trainingGraph } from '../../nn/training-graph.ts'
+import { evaluationGraph, targetOf, trainingGraph } from '../../nn/training-graph.ts'
 import type { Rng } from '../../base/rng.ts'
 import type { Bound, Executable } from '../../nn/runtime/executable.ts'
 import { gatherRows, type PlacedRows, unitsOf } from '../rows/batch-source.ts'
@@ -89,7 +89,7 @@ export function layOutLearning({ model, loss, optimizer, batchSize: B }: Learnin
       'lbfgs: its line search needs one loss function, but every client has its own — expected another optimiser, such as sgd',
     )
   const { dtype, shape } = inputType(Object.values(model.inputs)[0]!)
-  const target = targetType(model.name, loss, outputNamed(model.graph, 'output').shape)
+  const target = targetOf(model, loss)
   const targets = { dtype: target.dtype as 'int32' | 'float32', width: elementsPerSample(target.shape) }
   return {
     ...layOutNetwork(model, optimizer, allocate),
@@ -146,7 +146,7 @@ export class LocalTraining {
       mean = 0
       for (let from = 0; from < order.length; from += batchSize) {
         const count = Math.min(batchSize, order.length - from)
-        this.#divisor[0] = this.#fill(this.#site.data, order, from, count)
+        this.#divisor[0] = Math.max(1, this.#fill(this.#site.data, order, from, count))
         fillMasks(this.#memory.masks, this.#site.kernels, this.#site.seed, rng.integer(2 ** 31), this.#memory.batch.rows)
         mean += (yield* this.#differentiate()) * (count / order.length)
         if (proximal) {

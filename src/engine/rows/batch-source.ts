@@ -5,6 +5,7 @@ import type { F32, F64, I32, U8 } from '../../base/memory/dtype.ts'
 import type { Augmentation } from './augmentation.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import { type RowWindow, visibleRows } from './row-window.ts'
+import { ignoredTarget, unlabelled } from '../../data/rows/unlabelled.ts'
 
 /** Rows in the data segment, as the gather kernel and learners read them. */
 export interface PlacedRows {
@@ -42,8 +43,11 @@ export function gatherRows(kernels: Kernels, source: PlacedRows, batch: BatchBuf
   if (source.sparse) copySparse(source.sparse, source.width, batch.rows, batch.features)
   else if (batch.features instanceof Int32Array) kernels.gatherInt32(source.features, batch.rows, batch.features)
   else kernels.gather(source.features, batch.rows, source.width, batch.features, source.scale, source.shift)
-  if (batch.target instanceof Int32Array) kernels.gatherInt32(source.targets, batch.rows, batch.target)
-  else kernels.gather(source.targets, batch.rows, source.targetWidth, batch.target, 1, 0)
+  const { target } = batch
+  if (target instanceof Int32Array) {
+    kernels.gatherInt32(source.targets, batch.rows, target)
+    for (let i = 0; i < target.length; i++) if (target[i] === ignoredTarget) target[i] = unlabelled
+  } else if (target.length > 0) kernels.gather(source.targets, batch.rows, source.targetWidth, target, 1, 0)
 }
 
 /** Returns the position of a batch's row among the visible rows. */

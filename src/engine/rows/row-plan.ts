@@ -91,8 +91,8 @@ export interface RowPlanOptions {
   readonly partition?: PartitionSpec | undefined
   /** By row of the dataset. */
   readonly sampleWeight?: ArrayLike<number> | undefined
-  /** The number of positions per row in the loss (default: 1). */
-  readonly positions?: number
+  /** The number of positions per row in the loss, if their targets can mark them as ignored. */
+  readonly positions?: number | undefined
   readonly seed: number
   /** Whether the ranks read the rows again and verify them (default: false). */
   readonly isReadAgain?: boolean
@@ -105,7 +105,7 @@ export interface RowPlanOptions {
 
 /** @throws {ConfigError} if the rows cannot be partitioned as requested */
 export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
-  const { workers, partition: spec, sampleWeight, positions = 1, seed, isReadAgain, needs } = options
+  const { workers, partition: spec, sampleWeight, positions, seed, isReadAgain, needs } = options
   const { name, rows, features, target, classes, categories, dates, normalize, source } = data
   const takesSparse = options.takesSparse === true && needs !== 'columns' && needs !== 'stream'
   if (needs === 'columns' && widthOf(data) < workers)
@@ -120,6 +120,7 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
   const weight = weightsOf(options, order)
   const sparse = isSparse(features)
   const padding = paddingOf(data.order)
+  const units = positions === undefined ? 1 : countedPositions(data, positions, order)
   let start = 0
   const ranges = Array.from({ length: workers }, (_, rank): RowRange => {
     const size = options.sizes?.[rank] ?? (order && parts![rank]!.length)
@@ -150,7 +151,7 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     ...(needs === 'stream' && source?.kind === 'registry' && Object.hasOwn(generators, source.id) && { generator: source }),
     ...(order && { order }),
     ...(weight && { weight }),
-    ...(positions > 1 && { units: countedPositions(data, positions, order) }),
+    ...(units !== 1 && { units }),
     ...(data.order && { visits: data.order }),
     ...(padding !== undefined && { lengths: textLengths(features.values, widthOf(data), padding) }),
     ...(!order && isFiled(features) && { isFiled: true }),
@@ -217,10 +218,11 @@ export function inRowOrder(values: Int32Array, { order }: Pick<RowPlan, 'order'>
   return sorted
 }
 
-/** Counts the targets of each row that are not −1. */
-function countedPositions({ target, rows }: Dataset, positions: number, order: Int32Array | undefined): number | Int32Array {
+/** Counts the targets of each row that are not ignored. An unlabelled row of a dataset with classes still counts. */
+function countedPositions({ target, rows, classes }: Dataset, positions: number, order: Int32Array | undefined): number | Int32Array {
+  if (positions === 1 && classes) return 1
   const values = target?.values
-  if (!(values instanceof Int32Array && values.includes(-1))) return positions
+  if (!(values instanceof Int32Array && values.some((value) => value < 0))) return positions
   const units = new Int32Array(rows)
   for (let i = 0; i < rows; i++) {
     const first = (order ? order[i]! : i) * positions

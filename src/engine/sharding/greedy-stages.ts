@@ -3,7 +3,7 @@ import { type Graph, outputNamed, parameterPrefix } from '../../nn/graph/graph.t
 import { prune } from '../../nn/graph/prune.ts'
 import { balance } from '../../nn/graph/transforms/balance.ts'
 import { cut } from '../../nn/graph/transforms/cut.ts'
-import { withAuxiliaryClassifier } from '../../nn/auxiliary-classifier.ts'
+import { type AuxiliaryClassifierOptions, withAuxiliaryClassifier, withAuxiliaryLoss } from '../../nn/auxiliary-classifier.ts'
 import type { ParameterSpec } from '../../nn/parameter.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import type { BuildContext } from '../program/parts.ts'
@@ -23,13 +23,16 @@ export interface GreedyStages extends Stages {
  */
 export function greedyStagesOf(context: BuildContext, count: number, hiddenUnits: number): GreedyStages {
   const { model, graph, loss } = context as Required<BuildContext>
-  const { segments, edges } = cut(model.graph, balance(graph, count), 'output')
+  const outputs = model.graph.outputs.filter(({ name }) => loss !== 'model' || name !== 'output')
+  const { segments, edges } = cut({ ...model.graph, outputs }, balance(graph, count), loss === 'model' ? 'loss' : 'output')
   const answer = outputNamed(model.graph, 'output').shape
+  const withAuxiliary = (part: Graph, options: AuxiliaryClassifierOptions) =>
+    loss === 'model' ? withAuxiliaryLoss(part, model, options) : withAuxiliaryClassifier(part, answer, options)
   const parts = segments.slice(0, count).map(({ graph: part, stage }) => {
     const isLast = stage === count - 1
-    const auxiliary = isLast ? undefined : withAuxiliaryClassifier(part, answer, { name: `auxiliary-${stage + 1}`, hiddenUnits })
+    const auxiliary = isLast ? undefined : withAuxiliary(part, { name: `auxiliary-${stage + 1}`, hiddenUnits })
     const { parameters, ...own } = auxiliary ?? { graph: part, parameters: [] }
-    const read = model.parameters.filter(({ name }) => part.inputs.some((input) => input.name === parameterPrefix + name))
+    const read = model.parameters.filter(({ name }) => own.graph.inputs.some((input) => input.name === parameterPrefix + name))
     const learning = trainingGraph({ name: model.name, graph: own.graph, parameters: [...read, ...parameters] }, loss)
     return { stage, read, parameters, graph: isLast ? learning : withoutLoss(learning) }
   })

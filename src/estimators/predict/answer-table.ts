@@ -5,7 +5,7 @@ import { upTo } from '../../base/up-to.ts'
 import { findCategory } from '../../data/spellings.ts'
 import { type FilledColumn, mapCells } from '../../data/tables/cells.ts'
 import { type Column, distinctColumns } from '../../data/tables/columns.ts'
-import { type Answers, probabilitiesOfAll, shortest, toDigits } from '../../nn/inference/prediction.ts'
+import { type Answers, predictionsOf, probabilitiesOfAll, shortest, toDigits } from '../../nn/inference/prediction.ts'
 import type { Opened } from './open-answerer.ts'
 
 export interface AnswerShape {
@@ -33,6 +33,7 @@ export function answerTable(answers: Answers, { kind, answerer }: Opened, shape:
     throw new ConfigError(faultText(what, 'a classifier with a probability for each class', 'another model', 'leave the flag out'))
   }
   if (texts) return [{ column: { name: 'continuation', type: 'text', predicted: 'continuation' }, cells: { values: texts } }]
+  if (answers.labels) return labelColumns(answers, answers.labels)
   if (!classes) return valueColumns(answers)
   // The classes of a network that are named 0, 1, 2, … are printed as numbers.
   const isNumbered = kind === 'network' && classes.every((name, at) => name === String(at))
@@ -48,6 +49,12 @@ function valueColumns({ rows, values }: Answers): FilledColumn[] {
     if (values instanceof Float32Array) for (let row = 0; row < rows; row++) own[row] = shortest(own[row])
     return numbers(width === 1 ? 'value' : `value${at}`, own)
   })
+}
+
+function labelColumns(answers: Answers, labels: readonly string[]): FilledColumn[] {
+  const values = predictionsOf(answers).map(({ prediction }) => prediction)
+  const shares = valueColumns(answers).map(({ cells }, at) => numbers(`probability_${labels[at]}`, cells.values))
+  return [{ column: { name: 'labels', type: 'text', predicted: 'labels' }, cells: { values } }, ...shares]
 }
 
 function columnOf(values: ArrayLike<number>, rows: number, at: number): Float64Array {

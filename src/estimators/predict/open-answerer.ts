@@ -31,8 +31,9 @@ const opened = (loaded: Loaded, own = loaded.model[answerer]()): Opened => ({
   [Symbol.asyncDispose]: () => loaded.model.close(),
 })
 
-/** @throws {ConfigError} if the network has several inputs */
-export async function openNetwork(whole: TrainedModel, { maxTokens, onNote }: AnswererOptions): Promise<Opened> {
+/** Several inputs become consecutive columns, as in training. @throws {ConfigError} if only a script can give rows to the network */
+export async function openNetwork(given: TrainedModel, { maxTokens, onNote }: AnswererOptions): Promise<Opened> {
+  const whole = Object.keys(given.model.inputs).length > 1 && !given.table.text ? await withOneInput(given) : given
   const { name, inputs, task } = whole[answerer]()
   if (inputs.kind === 'other')
     throw new ConfigError(`predict: ${name} has several inputs — expected one that gets the rows, got ${inputs.names.join(', ')}`)
@@ -43,6 +44,12 @@ export async function openNetwork(whole: TrainedModel, { maxTokens, onNote }: An
   const fix = 'to get only those, load it in code and save it again'
   if (policy) onNote?.(`only the first ${policy.environment.actions} outputs of this older policy are actions; ${fix}`)
   return opened({ kind: 'network', model })
+}
+
+async function withOneInput({ model, values, table }: TrainedModel): Promise<TrainedModel> {
+  const { joinInputs } = await import('../../nn/join-inputs.ts')
+  const { TrainedModel } = await import('../../nn/inference/trained-model.ts')
+  return new TrainedModel(joinInputs(model), values, table)
 }
 
 /** A model from the hub is already built for `maxTokens`. A saved one can only become shorter. */

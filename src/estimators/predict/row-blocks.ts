@@ -18,6 +18,8 @@ import { readForModel } from './read-libsvm.ts'
 import { layoutFlags } from './file-reading.ts'
 import type { NumberInputs, ValueBlock } from '../../nn/inference/answerer.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
+import { arrayShapes } from '../../data/readers/numpy.ts'
+import { inputArrays } from '../../nn/inference/match-arrays.ts'
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | 'headerRow' | 'dates'> {
@@ -72,13 +74,28 @@ export async function* rowBlocks(
   }
   const known = Object.fromEntries(Object.entries({ ...options, dtype, guessTypes: true }).filter(([name]) => name in reader.options))
   const isTable = 'dates' in reader.options && (reader.id !== 'numpy' || options.ignore !== undefined)
-  const dataset = await readFile(path, isTable ? await withTarget(path, known, input.width) : known, context)
-  requireWidth(path, dataset.features, input)
+  const arrays = reader.id === 'numpy' && input.parts && !isTable && options.target === undefined ? await arrayShapes(path) : undefined
+  const inputs = arrays && inputArrays(path, arrays, input.parts!, input.width)
+  const chosen = inputs ? { ...known, inputs, targets: [] } : known
+  const dataset = await readFile(path, isTable ? await withTarget(path, known, input.width) : chosen, context)
+  if (!inputs) requireWidth(path, dataset.features, input)
   const staysSparse = isSparse(dataset.features) && scale === undefined && shift === undefined
   for (const block of blocks(dataset, { rows: blockRows })) {
     const { rows, features, normalize } = block
-    yield staysSparse ? block : { rows, values: scaled(features.values, dtype, scale ?? normalize.scale, shift ?? normalize.shift) }
+    if (staysSparse) yield block
+    else {
+      const values = scaled(features.values, dtype, scale ?? normalize.scale, shift ?? normalize.shift)
+      yield { rows, values: values.length < rows * input.width ? withUnread(values, rows, input) : values }
+    }
   }
+}
+
+/** Adds zeros for the inputs that a network never reads. */
+function withUnread(values: ArrayLike<number>, rows: number, { parts = [], width }: InputWidth): Float64Array {
+  const whole = new Float64Array(rows * width)
+  for (let row = 0, from = 0; row < rows; row++)
+    for (const { start, end } of parts) for (let at = start; at < end; at++) whole[row * width + at] = values[from++]
+  return whole
 }
 
 /** Without `--target`, the last column is the target only if the table has a column too many. A kept column may be a feature. */

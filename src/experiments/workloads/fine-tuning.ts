@@ -8,8 +8,9 @@ import { schedule } from '../../nn/schedule.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
 import { unitsLayer } from '../../nn/replace-head.ts'
 import { inUnitsOf } from '../../run/prepare/preprocess.ts'
-import { automatic } from '../../run/options/spec.ts'
+import { automatic, type TrainSpec } from '../../run/options/spec.ts'
 import { findSystem } from '../../systems/index.ts'
+import { chooseObjective, wasMadeFor } from './choose-objective.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { requireTarget, withTestShare } from './table-workload.ts'
 import { defaultSystems, type OwnWorkload, type WorkloadOptions } from './workload.ts'
@@ -33,9 +34,13 @@ export function fineTuningWorkload(
   // The steps of a system with roles are rounds, so the learning rate stays constant.
   const hasRounds = system !== automatic && findSystem(system).kind === 'roles'
   const continuesTexts = rows.target === undefined && predictsTokens(given.model)
-  if (!continuesTexts) requireTarget(rows)
+  const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : undefined))
+  if (!continuesTexts && objective.loss !== 'model') requireTarget(rows)
   const data = withTestShare(rows, seed)
-  const headed = continuesTexts ? given : withHead(given, data, seed)
+  const headed =
+    continuesTexts || wasMadeFor(given, data, objective.loss, train?.loss !== undefined)
+      ? given
+      : withHead(given, data, objective.loss, seed)
   // The statistics of a few small batches are far worse than those that a batch norm has learned.
   const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))
   const patterns = [...statistics, ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern))]
@@ -54,8 +59,8 @@ export function fineTuningWorkload(
     model: () => model,
     recipe: {
       optimizer: optim.adamW({ learningRate: learningRateOf(model), weightDecay }),
-      loss: continuesTexts || data.classes ? 'cross-entropy' : 'mean-squared-error',
-      ...(continuesTexts && { metric: 'perplexity' }),
+      ...objective,
+      ...(continuesTexts && objective.loss === 'cross-entropy' && { metric: 'perplexity' }),
       schedule: hasRounds ? schedule.constant() : schedule.warmup(Math.max(1, Math.round(warmup * steps)), schedule.polynomial()),
       globalBatchSize,
     },
@@ -67,8 +72,9 @@ export function fineTuningWorkload(
 }
 
 /** A model keeps its head if that predicts the same classes, or if an earlier run made it for values of the same size. */
-function withHead(given: TrainedModel, data: Dataset, seed: number): TrainedModel {
+function withHead(given: TrainedModel, data: Dataset, loss: TrainSpec['loss'], seed: number): TrainedModel {
   const { classes } = data
+  if (loss === 'binary-cross-entropy' || (!classes && typeof loss === 'function')) return given.replaceHead(rowLength(data.target!), seed)
   if (classes) return classes.every((name) => given.classes?.includes(name)) ? given : given.replaceHead(classes.length, seed)
   const { model, values, table } = given.replaceHead(rowLength(data.target!), seed)
   const fresh = new TrainedModel(inUnitsOf(model, data), values, table)

@@ -17,6 +17,7 @@ import { forFixmatch } from './few-labels.ts'
 import { hiddenUnitsOf, imageModel, learnsFromUnlabelled, ownDefaults } from './own-defaults.ts'
 import { defaultSystems, type OwnWorkload } from './workload.ts'
 import type { AnySystem } from '../../systems/define.ts'
+import { chooseObjective } from './choose-objective.ts'
 
 /** Options of {@link tableWorkload}. */
 interface TableOptions {
@@ -27,6 +28,7 @@ interface TableOptions {
   /** Selects the test rows (default: 1). */
   readonly seed?: number | undefined
   readonly system: AnySystem | undefined
+  readonly loss?: TrainSpec['loss'] | undefined
 }
 
 /** Makes a workload from the user's dataset. Holds out test rows unless the dataset has some, and gives tables the automatic preprocessing. */
@@ -34,7 +36,6 @@ export function tableWorkload(rows: Dataset, options: TableOptions): { readonly 
   const { id, seed = 1, system } = options
   const model = typeof options.model === 'string' ? namedModel(options.model, rows) : options.model
   requireTarget(rows)
-  const isClassification = rows.classes !== undefined
   const { network, given } = ownDefaults
   const { learningRate, batches, batchRows, steps, epochs } = model ? given : network
   const data = withTestShare(rows, seed)
@@ -49,7 +50,7 @@ export function tableWorkload(rows: Dataset, options: TableOptions): { readonly 
     model: () => model ?? defaultNetwork(isTable),
     recipe: {
       optimizer: model ? optim.adam({ learningRate }) : optim.adamW({ learningRate, weightDecay: network.weightDecay }),
-      loss: isClassification ? 'cross-entropy' : 'mean-squared-error',
+      ...chooseObjective(model, rows, options.loss),
       schedule: schedule.cosine(),
       globalBatchSize,
       ...(isTable ? { prepare: 'auto' } : {}),
@@ -98,12 +99,13 @@ function defaultNetwork(isScaled: boolean): TrainSpec['model'] {
 }
 
 /** The model `cnn`, which depends on the size of the images. @throws {ConfigError} unless the rows are images with classes */
-function imageModelFor({ name, features, classes }: Dataset): TrainSpec['model'] {
+function imageModelFor({ name, features, classes, target }: Dataset): TrainSpec['model'] {
   const shape = features.shape.slice(1)
   if (shape.length !== 2 && shape.length !== 3)
     throw new ConfigError(
       `--model ${imageModel}: the rows of ${name} are not images — expected [channels, height, width], got [${shape.join(', ')}] (for a table with few labels, use tutti fit --estimator self-training)`,
     )
-  if (!classes) throw new ConfigError(`--model ${imageModel}: ${name} has no classes — expected a folder with some images for each class`)
-  return smallCnn((shape.length === 2 ? [1, ...shape] : shape) as [number, number, number], classes.length)
+  if (!classes && target?.shape.length !== 2)
+    throw new ConfigError(`--model ${imageModel}: ${name} has no classes — expected a folder with some images for each class`)
+  return smallCnn((shape.length === 2 ? [1, ...shape] : shape) as [number, number, number], classes?.length ?? target!.shape[1]!)
 }

@@ -42,7 +42,9 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const rows = most < all.rows ? take(all, most) : all
   const name = typeof model === 'string' ? model : isTrained ? (model.origin?.name ?? model.model.name) : model.name || 'model'
   const id = run.workload ?? workloadName(name, all.name)
-  const { workload, data } = isTrained ? fineTuningWorkload(rows, model, id, options) : tableWorkload(rows, { id, model, seed, system })
+  const { workload, data } = isTrained
+    ? fineTuningWorkload(rows, model, id, options)
+    : tableWorkload(rows, { id, model, seed, system, loss: others.train?.loss })
   const trained = await train(trainSpec(workload, others, data), { ...run, workload: id })
   return isTrained ? [trained] : [trained, data]
 }

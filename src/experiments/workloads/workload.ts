@@ -149,7 +149,7 @@ export const classesOf = ({ classes = [] }: Dataset): number => classes.length
 
 /** The metric that the evaluations of a network report. */
 export function metricOfWorkload({ recipe: { metric, loss = 'cross-entropy' } }: Pick<DeepWorkload, 'recipe'>): MetricName {
-  return metric ?? defaultMetric(loss)
+  return metric ?? defaultMetric(typeof loss === 'function' ? 'model' : loss)
 }
 
 /** Options of `runWorkload`. */

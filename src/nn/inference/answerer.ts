@@ -13,6 +13,7 @@ import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
 import type { Answers, PredictOptions } from './prediction.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import type { CellFormats } from '../../data/preprocessing/cell-formats.ts'
+import type { JoinedPart } from '../join-inputs.ts'
 
 /** A row is a list of numbers. */
 export interface NumberInputs {
@@ -25,6 +26,8 @@ export interface NumberInputs {
   readonly acceptsMissing?: boolean
   /** Whether the model standardises the rows of a dataset (default: false). */
   readonly isScaled?: boolean
+  /** The inputs of a network, under whose names a row may give its numbers. */
+  readonly parts?: readonly JoinedPart[]
 }
 
 /** A row has the columns of a table. */

@@ -11,7 +11,7 @@ import { elementCount } from '../graph/graph.ts'
 import { inputType, type Model } from '../model.ts'
 import type { ExportOptions } from '../onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../predictor.ts'
-import { probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../scores.ts'
+import { labelProbabilities, probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../scores.ts'
 import { predictsTokens, stepsOf } from '../shorten.ts'
 import { imageBatches, imageBatchSize } from '../pretrained/image-rows.ts'
 import { areTokens, paddedRows, textsOf, tokensOf } from '../pretrained/text-rows.ts'
@@ -35,7 +35,7 @@ export function tableOfRows(data: Dataset): ModelTable {
 }
 
 /** The conversions of input rows and of predictions for a model with this table. */
-export function rowForm(model: Model, { classes, columns, preparation, scaled, origin, text, image }: ModelTable): RowForm {
+export function rowForm(model: Model, { classes, labels, columns, preparation, scaled, origin, text, image }: ModelTable): RowForm {
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const scores = scoresOf(model)
   const columnNames = columns?.map(({ name }) => name)
@@ -66,7 +66,10 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
       if (!preparation) refuseMissing(model, elements, columnNames)
       return elements
     },
-    answer: (predictions) => (names ? named(predictions, names, scores) : predictions),
+    answer(predictions) {
+      if (labels) return { ...predictions, probabilities: labelProbabilities(model, predictions.values) }
+      return names ? named(predictions, names, scores) : predictions
+    },
   }
 }
 

@@ -8,6 +8,7 @@ import type { Answers } from './prediction.ts'
 import { type Answerer, type AnswerOptions, columnInputs, type Inputs, type NumberInputs } from './answerer.ts'
 import { generates } from './generation/generates.ts'
 import { namedColumns } from '../../data/preprocessing/column-block.ts'
+import { namedInputs } from './match-arrays.ts'
 
 interface Network {
   readonly model: Model
@@ -15,7 +16,8 @@ interface Network {
 }
 
 /** The classes that a network chooses from, or undefined if it outputs values. Classes without names have numbers. */
-export function networkClasses({ model, table: { classes, origin } }: Network): Answers['classes'] {
+export function networkClasses({ model, table: { classes, origin, labels, isRegression } }: Network): Answers['classes'] {
+  if (labels || isRegression) return undefined
   // A pretrained model without classes returns embeddings, or scores that do not exclude each other.
   if (origin && !classes) return undefined
   const { shape } = outputNamed(model.graph, 'output')
@@ -36,11 +38,12 @@ export function networkAnswerer(
   return {
     name: model.name,
     inputs: networkInputs(network),
-    task: generates(network) ? 'texts' : table.policy ? 'other' : classes ? 'classes' : 'values',
+    task: generates(network) ? 'texts' : table.policy || table.labels ? 'other' : classes ? 'classes' : 'values',
     classes,
     async answer(block, options) {
       const given = 'given' in block ? block.given : 'values' in block ? block.values : block
-      const { shape, values, texts } = await predict(given as never, options.network)
+      const { shape, values, texts, probabilities } = await predict(given as never, options.network)
+      if (table.labels && options.form !== 'raw') return { rows: shape[0] ?? 0, values: probabilities!, labels: table.labels }
       return { rows: shape[0] ?? 0, values, ...(texts ? { texts } : options.form !== 'raw' && ofClasses) }
     },
   }
@@ -59,6 +62,7 @@ function networkInputs({ model, table }: Network): Inputs {
     width: elementCount(shape),
     // float32 would round large ids.
     dtype: dtype === 'int32' ? 'float64' : 'float32',
+    parts: namedInputs(model),
     isScaled: table.scaled !== undefined,
   }
   return table.columns ? { ...numbers, kind: 'columns', like: namedColumns(table.columns) } : numbers

@@ -15,6 +15,8 @@ export interface Prediction {
   readonly probability?: number
   /** The probability of every class by its name, or of every cluster by its number. */
   readonly probabilities?: Readonly<Record<string, number>>
+  /** If a row can have several labels: those whose probability is above 0.5. The `prediction` joins them with semicolons. */
+  readonly labels?: readonly string[]
   /** The anomaly score, from 0 to 1. Higher scores mean rarer rows. */
   readonly score?: number
   /** The output vector, such as an embedding, the components of PCA or a continuous action. */
@@ -38,6 +40,8 @@ export interface Answers {
   readonly values: ArrayLike<number>
   /** The names of the classes, for a classifier. Without `scores`, each value is a position in this list. */
   readonly classes?: readonly (number | string)[]
+  /** Set if a row has the probability of each of these labels. */
+  readonly labels?: readonly string[]
   /** Set if a row has one value for each class. */
   readonly scores?: Scores
   /** Set if a row is a vector, even if it has one element. */
@@ -60,6 +64,7 @@ export function predictionsOf(answers: Answers): Prediction[] {
   if (texts) return texts.map((prediction) => ({ prediction }))
   if (forecasts) return forecasts.map((forecast, row) => ({ ...forecast, prediction: answers.values[row]! }))
   return Array.from({ length: answers.rows }, (_, row): Prediction => {
+    if (answers.labels) return labelPrediction(answers.labels, valuesAt(answers, row))
     if (classes && scores) {
       const shares = probabilitiesAt(answers, row)
       const best = mostLikely(shares)
@@ -73,6 +78,12 @@ export function predictionsOf(answers: Answers): Prediction[] {
     if (values.length > 1) return { prediction: null, values }
     return { prediction: values[0]!, ...(isVector && { values }), ...(anomaly && { score: anomaly[row]! }) }
   })
+}
+
+/** The answer for a row with several labels. */
+export function labelPrediction(names: readonly string[], shares: readonly number[]): Prediction {
+  const labels = names.filter((_, at) => shares[at]! > 0.5)
+  return { prediction: labels.join(';'), labels, probabilities: Object.fromEntries(names.map((name, at) => [name, shares[at]!])) }
 }
 
 export const mostLikely = (shares: readonly number[]): number => shares.reduce((most, share, at) => (share > shares[most]! ? at : most), 0)

@@ -41,11 +41,29 @@ export const isNumberList = (row: unknown): boolean =>
 /** A row of numbers may be inside an object, under the name of the input. */
 const numbersOf = (row: unknown, input: string): unknown => (isRecord(row) && Object.hasOwn(row, input) ? row[input] : row)
 
-function readNumbers({ name, width, dtype, acceptsMissing = false }: Omit<NumberInputs, 'kind'>, rows: readonly unknown[]): ValueBlock {
+/** Joins a row that has the numbers of several inputs under their names. Other rows stay unchanged. */
+function joinedRow(given: unknown, row: number, parts: NonNullable<NumberInputs['parts']>, width: number): unknown {
+  if (!isRecord(given) || !parts.some(({ name }) => name !== 'x' && Object.hasOwn(given, name)) || parts.length < 2) return given
+  const cells = new Array<unknown>(width).fill(0)
+  for (const { name, start, end } of parts) {
+    const own = ArrayBuffer.isView(given[name]) ? [...(given[name] as Float32Array)] : [given[name] ?? []].flat(5)
+    if (own.length !== end - start) {
+      const what = `predict: row ${row} does not fit the input ${name}`
+      throw new ShapeError(faultText(what, `a list of ${end - start} numbers`, own.length, 'give every input under its name'), { row })
+    }
+    for (const [at, cell] of own.entries()) cells[start + at] = cell
+  }
+  return cells
+}
+
+function readNumbers(
+  { name, width, dtype, parts = [], acceptsMissing = false }: Omit<NumberInputs, 'kind'>,
+  rows: readonly unknown[],
+): ValueBlock {
   const values = new (dtype === 'float64' ? Float64Array : Float32Array)(rows.length * width)
   const accepted = { missing: acceptsMissing, large: dtype === 'float64' }
   for (const [row, given] of rows.entries()) {
-    const cells = numbersOf(given, name)
+    const cells = numbersOf(joinedRow(given, row, parts, width), name)
     // Nested lists are the rows and channels of an image. A list with as many elements as the input has none.
     const depth = Array.isArray(cells) && cells.length === width ? 1 : 4
     const numbers = (isNumberList(cells) ? cells : [cells].flat(depth).map(numberOfCell)) as ArrayLike<number | null>

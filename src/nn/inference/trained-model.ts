@@ -154,7 +154,7 @@ export class TrainedModel implements AsyncDisposable {
       padding: this.table.text?.padding,
       isPretrained: this.origin !== undefined,
     })
-    const { classes: _, ...table } = this.table
+    const { classes: _, labels: __, isRegression: ___, ...table } = this.table
     return new TrainedModel(model, values, table)
   }
 

@@ -49,3 +49,8 @@ export function sigmoid(x: Tensor, options: LayerOptions = {}): Tensor {
 export function softmax(x: Tensor, options: LayerOptions = {}): Tensor {
   return addLayer('softmax', [x], {}, options)
 }
+
+/** The logarithm of {@link softmax}. It stays finite even if a probability is too small for float32. */
+export function logSoftmax(x: Tensor, options: LayerOptions = {}): Tensor {
+  return addLayer('logSoftmax', [x], {}, options)
+}

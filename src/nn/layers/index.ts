@@ -1,6 +1,6 @@
 /** Layers are functions from tensors to tensors. They add nodes and parameters to the model that is being built. */
-export { gelu, leakyRelu, relu, relu6, sigmoid, silu, softmax, tanh } from './activations.ts'
-export { add, max, mean, mul, scale, sub } from './arithmetic.ts'
+export { gelu, leakyRelu, logSoftmax, relu, relu6, sigmoid, silu, softmax, tanh } from './activations.ts'
+export { abs, add, div, exp, log, max, mean, mul, scale, sub, sum } from './arithmetic.ts'
 export { concat, flatten, reshape, rows, slice, transpose } from './arrange.ts'
 export { attend, type AttendOptions, type AttentionMasks, type AttentionOptions, isPadding, multiHeadAttention } from './attention.ts'
 export { batchNorm, type BatchNormOptions } from './batch-norm.ts'

@@ -22,6 +22,10 @@ export function inputNames(columns: readonly ColumnInfo[], onnx: OnnxBuilder): (
 export interface TableJSON {
   /** Class number → name. */
   readonly classes?: readonly string[]
+  /** The name of each output, if it is the logit of a label, and a row can have several labels. */
+  readonly labels?: readonly string[]
+  /** Set if several outputs are known to be values instead of the scores of classes. */
+  readonly isRegression?: boolean
   /** The columns: their names, their categories, and the formats of dates and missing values. */
   readonly columns?: readonly ColumnJSON[]
   /** Mean and standard deviation of the raw columns, if the rows were scaled by `data.standardise`. */

@@ -77,7 +77,10 @@ export const trainSpec = {
   data: { doc: 'The dataset' },
   prepare: { doc: 'Preprocessing for the columns of a table', default: 'none, or that of a trained model' },
   validation: { doc: 'Rows to score during training', default: 'the test rows of the dataset' },
-  loss: { doc: 'The loss function', default: '`cross-entropy` for classes, otherwise `mean-squared-error`' },
+  loss: {
+    doc: 'The loss: a name, or a function `(output, target) => loss of each row` that uses layers',
+    default: '`model` if the model has a loss, `cross-entropy` for classes, otherwise `mean-squared-error`',
+  },
   metric: { doc: 'The metric for evaluations and stopping rules', default: 'accuracy, rmse or the loss, depending on the loss' },
   optimizer: { doc: 'The optimiser' },
   schedule: { doc: 'Schedule of the learning rate', default: 'constant' },

@@ -17,6 +17,7 @@ import type { PartitionSpec, TrainSettings } from '../../engine/job/job.ts'
 import type { RunEvent } from './events.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { WorkerOptionName } from '../../base/worker-option-names.ts'
+import type { LossFunction } from '../../nn/trace-loss.ts'
 
 /** The value of `system` or `workers` that leaves the choice to tutti. */
 export const automatic = 'auto'
@@ -119,8 +120,11 @@ export interface TrainSpec extends SpreadOptions, TrainSettings {
   readonly prepare?: 'auto' | Transformer
   /** Rows to score during training. Give the fraction of `data` to hold out, or a dataset. @default the test rows of the dataset */
   readonly validation?: number | Dataset
-  /** The loss function. @default `cross-entropy` for classes, otherwise `mean-squared-error` */
-  readonly loss?: LossName
+  /**
+   * The loss: a name, or a function `(output, target) => loss of each row` that uses layers. `model` is the output `loss` of an ONNX file.
+   * @default `model` if the model has a loss, `cross-entropy` for classes, otherwise `mean-squared-error`
+   */
+  readonly loss?: LossName | LossFunction
   /** The metric for evaluations and stopping rules. @default accuracy, rmse or the loss, depending on the loss */
   readonly metric?: MetricName
   /** The optimiser. For example, `optim.sgd({ learningRate: 0.1 })` or `optim.adam()`. */

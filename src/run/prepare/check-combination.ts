@@ -10,6 +10,8 @@ import { type Instruction, instructionsOf, isAsynchronous, type Program } from '
 import { splitsParameters } from '../../engine/sharding/parameter-shard.ts'
 import type { Spread } from '../launch/spread.ts'
 import type { PreparedSpec } from './preprocess.ts'
+import { outputNamed } from '../../nn/graph/graph.ts'
+import { hasClassesFirst } from '../../nn/losses.ts'
 
 /** The options of a run, with their defaults filled in. */
 export interface Training extends Pick<TrainJob, 'loss' | 'metric' | 'seed'> {
@@ -46,7 +48,7 @@ export function checkCombination(training: Training, program: Program): void {
   checkPartsOfBatch(training, program)
   checkBatchNorm(training, program)
   if (training.recipe.optimizer.kind === 'lbfgs') checkLineSearch(training, program.replicasDiffer ? training.system.id : undefined)
-  if (training.spec.augmentation) checkAugmentation(training.model)
+  if (training.spec.augmentation) checkAugmentation(training)
 }
 
 /** Whether the Program itself selects the part of the global batch that a worker reads, so that several workers may read the same rows. */
@@ -171,7 +173,9 @@ export function checkLineSearch({ spec, model, recipe: { globalBatchSize } }: Le
   if (noisy !== undefined) throw refuse('a model without dropout and batch norm', String(noisy.layer))
 }
 
-function checkAugmentation(model: Model): void {
+function checkAugmentation({ model, loss }: Training): void {
+  if (loss !== 'mean-squared-error' && hasClassesFirst(outputNamed(model.graph, 'output').shape))
+    throw new ConfigError('augmentation: the targets of pixels would not move with their images — expected no augmentation (leave it out)')
   const [input] = Object.values(model.inputs)
   const { shape = [], dtype } = input === undefined ? {} : inputType(input)
   if (shape.length !== 3 || dtype !== 'float32')

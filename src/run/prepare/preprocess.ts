@@ -73,7 +73,9 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     const { model } = given as TrainedModel
     const { text: read, ...tokens } = tokenise(given as TrainedModel, text, scoredAlike({ data: raw, validation }))
     const { classes } = tokens.data
-    const defaults = predictsTokens(model) && ({ loss: spec.loss ?? 'cross-entropy', metric: spec.metric ?? 'perplexity' } as const)
+    const defaults =
+      predictsTokens(model) &&
+      ({ loss: spec.loss ?? 'cross-entropy', metric: spec.metric ?? (typeof spec.loss === 'function' ? 'loss' : 'perplexity') } as const)
     return {
       spec: { ...spec, ...defaults, ...tokens, ...(spec.partition && { partition: withGroups(spec.partition, raw) }) },
       table: { ...pretrained, text: read, ...(classes && { classes }) },
@@ -110,7 +112,7 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
       ...rows,
       ...(spec.partition && { partition: withGroups(spec.partition, raw, data.featureNames) }),
       model:
-        prepare === 'auto' && model instanceof Model && spec.loss !== 'binary-cross-entropy'
+        prepare === 'auto' && model instanceof Model && (spec.loss ?? 'mean-squared-error') === 'mean-squared-error'
           ? inUnitsOf(model, data, momentsOfSplits)
           : model,
     },

@@ -43,7 +43,9 @@ import { checkBatch, checkCombination, type Training } from './check-combination
 import { checkRows } from './check-rows.ts'
 import { fixedCosts } from './fixed-costs.ts'
 import { defaultPartition, networkRows } from './job-rows.ts'
-import { type PreparedSpec, preprocess } from './preprocess.ts'
+import { defaultLoss, preprocessWithLoss } from './objective.ts'
+import type { PreparedSpec } from './preprocess.ts'
+import { rowLength } from '../../data/disk/lazy-tensor.ts'
 
 /** The assumed speed of a worker on `virtual`, in floating-point operations per second. It only drives the simulated clock. */
 const virtualFlopsPerSecond = 2e10
@@ -109,7 +111,7 @@ export function planTraining(given: TrainSpec, { spec, ...prepared } = prepareMo
 /** Checks each option, preprocesses the rows and builds the model for them. @throws {ConfigError} if an option is invalid */
 export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly spec: PreparedSpec } {
   checkTrainSpec(given)
-  const { spec, table, whole } = preprocess(given)
+  const { spec, table, whole } = preprocessWithLoss(given)
   if (table.origin) requireHead(spec)
   const { data, validation } = spec
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
@@ -125,6 +127,7 @@ function requireHead({ model: given, data, loss }: PreparedSpec): void {
   const { model } = given as TrainedModel
   const [outputs, classes] = [outputNamed(model.graph, 'output').shape.at(-1), data.classes?.length]
   if (classes === undefined || outputs === classes || loss === 'binary-cross-entropy') return
+  if (loss === 'model' && outputs === rowLength(data.target!)) return
   throw new ConfigError(
     `train: ${model.name} has no head for ${data.name} — expected ${classes} outputs, one for each class, got ${outputs} (call replaceHead(${classes}))`,
   )
@@ -151,9 +154,9 @@ function resolveTraining(spec: PreparedSpec, model: Model, firstWorkers?: number
 /** Chooses the loss and the metric, and checks that the datasets suit them and the model. */
 export function objectiveOf(spec: PreparedSpec, model: Model): Pick<TrainJob, 'loss' | 'metric'> {
   const { data, validation, until } = spec
-  const loss = requireLoss(spec.loss ?? (data.classes ? 'cross-entropy' : 'mean-squared-error'))
+  const loss = requireLoss(String(spec.loss ?? defaultLoss(model, data)))
   const metric = requireMetric(spec.metric ?? defaultMetric(loss), loss)
-  if (until.metric !== undefined) requireReachable(metric, until.metric)
+  if (until.metric !== undefined) requireReachable(metric, until.metric, loss)
   requireFinite(data)
   const needsScores = spec.keepBest || spec.earlyStopping || until.metric !== undefined
   if (needsScores && validation === undefined && data.test === undefined)

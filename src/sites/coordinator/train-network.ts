@@ -17,6 +17,8 @@ import { runAtSites } from './launch-sites.ts'
 import { defaultBatch, isLegacyRun } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
+import { lossNames } from '../../nn/losses.ts'
+import { defaultLoss } from '../../run/prepare/objective.ts'
 
 export const defaultNetworkSystem = ({ selection }: SiteTable): string => (selection.epsilon === undefined ? 'local' : 'fl-secagg')
 
@@ -24,6 +26,8 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
   checkTrainSpec(spec)
   const record = recordSpec(spec)
   const { optimizer, schedule, loss, metric, until, gradClipNorm, gradClipValue } = spec
+  if (typeof loss === 'function' || (loss ?? defaultLoss(spec.model, spec.data)) === 'model')
+    throw new ConfigError(`sites: own losses do not apply to the rows of a group — expected one of ${lossNames.join(', ')} (set loss)`)
   if (until.metric !== undefined) throw new ConfigError('sites: until.metric does not apply to the rows of a group (use epochs or steps)')
   const system = spec.system === undefined || spec.system === automatic ? defaultNetworkSystem(table) : spec.system
   const common = commonTraining(spec, system, table)

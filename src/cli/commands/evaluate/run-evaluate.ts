@@ -29,6 +29,8 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   if (opened.kind === 'forecaster')
     return await (await import('../forecast/use-forecaster.ts')).evaluateForecast(opened.model, file, report, command, output)
   const model = opened.answerer
+  if (opened.kind === 'network' && (await (await import('./evaluate-targets.ts')).evaluateTargets(opened.model, file, command, context)))
+    return
   if (!['classes', 'values'].includes(model.task) || model.inputs.kind === 'images')
     throw new ConfigError(`evaluate: ${source} predicts no column of a table — expected a classifier or a regressor (use tutti predict)`)
   const profile = readProfile(source)

@@ -1,6 +1,7 @@
 import { cellAt, type FilledColumn, rowCount } from '../../../data/tables/cells.ts'
 import { distinctColumns, textOf } from '../../../data/tables/columns.ts'
 import type { KeptRow } from '../../../estimators/predict/kept-columns.ts'
+import { labelPrediction, type Prediction } from '../../../nn/inference/prediction.ts'
 
 interface LikelyClass {
   readonly class: number | string
@@ -13,7 +14,7 @@ interface LikelyClass {
  */
 export type Answer = { readonly kept?: KeptRow; readonly probabilityOf?: number } & (
   | { readonly classes: readonly LikelyClass[] }
-  | { readonly values: readonly number[] }
+  | ({ readonly values: readonly number[] } & Pick<Prediction, 'labels' | 'probabilities'>)
   | { readonly text: string }
 )
 
@@ -30,6 +31,12 @@ function answerAt(table: readonly FilledColumn[], row: number): Answer {
   const { predicted } = table[0]!.column
   if (predicted === 'continuation') return { text: cellAt(table[0]!.cells, row) as string }
   if (!predicted) return { values: table.map(({ cells }) => cellAt(cells, row) as number) }
+  if (predicted === 'labels') {
+    const names = table.slice(1).map(({ column }) => column.name.replace(/^(predicted_)?probability_/, ''))
+    const values = table.slice(1).map(({ cells }) => cellAt(cells, row) as number)
+    const { prediction: _, ...named } = labelPrediction(names, values)
+    return { ...named, values }
+  }
   const classes: LikelyClass[] = []
   for (const { column, cells } of table) {
     const cell = cellAt(cells, row)

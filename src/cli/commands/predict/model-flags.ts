@@ -72,6 +72,7 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
   } else refuse(['imageSize'], 'a pretrained image model')
   if (!classes && isPretrainedNetwork(opened)) refuse(['top'], 'a classifier', 'a model without classes')
   if (!classes && opened.kind === 'network' && opened.model.table.policy) refuse(['top'], 'discrete actions', 'continuous ones')
+  if (opened.kind === 'network' && opened.model.table.labels) refuse(['top'], 'one class for each row', 'several labels')
   const { top } = flags
   if (givesOnlyBest && top > 1)
     throw new ConfigError(`predict: the model of a stream gives only its best class — expected --top 1, got ${top}`)

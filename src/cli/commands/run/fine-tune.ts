@@ -35,6 +35,7 @@ export function refuseFineTuning(settings: RunSettings): void {
 /** Opens the model of `--model`, reads the file of `--data` for it, and makes the workload. */
 export async function loadFineTuning(settings: RunSettings, system: AnySystem | undefined, output: Output) {
   const { fineTuningWorkload } = await import('../../../experiments/workloads/fine-tuning.ts')
+  const { askedLoss } = await import('../../files/rows-for-model.ts')
   const opened = await openTrained(settings, output)
   const rows = await readRows(opened, settings, output)
   await noteAssumptions(rows, settings.task, output)
@@ -42,7 +43,11 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
   const column = settings.text && String(settings.text)
   const given = await withTextColumn(opened, rows, column, output)
   const { seed, adapt, freeze, steps, epochs, globalBatchSize } = settings
-  const options = { ...present({ seed, adapt, freeze, system }), until: present({ steps, epochs }), train: present({ globalBatchSize }) }
+  const options = {
+    ...present({ seed, adapt, freeze, system }),
+    until: present({ steps, epochs }),
+    train: present({ globalBatchSize, loss: askedLoss(settings) }),
+  }
   const made = fineTuningWorkload(await withTestRows(rows, settings), given, ownWorkloadId(settings), options)
   if (given.classes && made.hasNewHead)
     output.note(
@@ -50,6 +55,8 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
         `the model gets a new head, because its classes are ${listed(given.classes.slice(0, 4).map((name) => `'${name}'`))}${given.classes.length > 4 ? ', …' : ''}`,
       ),
     )
+  else if (made.hasNewHead && !given.origin && !given.preparation)
+    output.note('the model gets a new last layer for this target (to keep one that fits, name the loss with --loss)')
   // A resumed run must get the same model, even if the hub has a newer one by then.
   return { ...made, model: pinnedName(settings.model!, given) }
 }
@@ -68,7 +75,10 @@ export async function openTrained(
 }
 
 /** Without `--target`, a language model needs no target, and reads a .txt file line by line. */
-async function readRows({ model, table: { text, image } }: TrainedModel, settings: RunSettings, output: Output): Promise<Dataset> {
+async function readRows(trained: TrainedModel, settings: RunSettings, output: Output): Promise<Dataset> {
+  const { model } = trained
+  const { text, image } = trained.table
+  const { readingFor } = await import('../../files/rows-for-model.ts')
   const { predictsTokens } = await import('../../../nn/shorten.ts')
   const { isTextFile, linesOf } = await import('../../../data/files/text-file.ts')
   const { data: source = '', rows: most = Number.POSITIVE_INFINITY } = settings
@@ -81,7 +91,7 @@ async function readRows({ model, table: { text, image } }: TrainedModel, setting
     const { fromRecords } = await import('../../../data/convert/from-records.ts')
     return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })
   }
-  const { text: _, ...reading } = settings
+  const { text: _, ...reading } = await readingFor(trained, path, settings)
   const rows = await readUserFile(source, { ...reading, ...(continuesTexts && { target: 'none' }), image }, output)
   if (!image || rows.target) return rows
   throw new ConfigError(`run: the images of ${rows.name} have no classes — expected a folder with one subfolder of images per class`)

@@ -22,7 +22,7 @@ import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { readSettings } from '../../options/config-file.ts'
 import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { checkEarly, noteAssumptions, readFeatures, withTestRows } from '../../files/load-data.ts'
+import { checkEarly, noteAssumptions, pathOfTable, readFeatures, withTestRows } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
@@ -288,10 +288,12 @@ async function loadOwn(settings: RunSettings, system: AnySystem | undefined, out
   if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
   const { data: path = '', seed } = settings
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
-  const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
+  const { askedLoss, withSeveralTargets } = await import('../../files/rows-for-model.ts')
+  const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system, loss: askedLoss(settings) }
   const unlabelled = learnsFromUnlabelled(system) ? 'keep' : 'drop'
   const fixesColumns = typeof options.model !== 'string'
-  const reading = { ...settings, unlabelled, fixesColumns, readBy: settings, usedColumns: [] } as const
+  const targets = await withSeveralTargets(await pathOfTable(path, settings, output), settings)
+  const reading = { ...targets, unlabelled, fixesColumns, readBy: settings, usedColumns: [] } as const
   const read = await readFeatures(path, reading, output, async (sample, factor) => {
     const { workload, data } = tableWorkload(await withTestRows(sample, settings), options)
     return check(workload, data, factor)
@@ -339,7 +341,7 @@ async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSetti
     : { model: defaultModelFor(await namedSystem(settings), settings.optimizer), ...settings }
 }
 
-const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model'].includes(name)), ...readingOptions]
+const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss'].includes(name)), ...readingOptions]
 
 /** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */
 function stepIn(dir: string): number {

@@ -1,0 +1,48 @@
+/** `tutti evaluate` for a network whose target is not one column: several labels or values, or the arrays of an archive. */
+import { basename } from 'node:path'
+import type { Command } from 'commander'
+import { ConfigError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import { faultText, listed, shownText } from '../../../base/text/fault-text.ts'
+import { counted } from '../../../base/text/format.ts'
+import { chooseObjective } from '../../../experiments/workloads/choose-objective.ts'
+import { scoreNetwork } from '../../../nn/inference/score-network.ts'
+import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
+import type { LossName } from '../../../nn/losses.ts'
+import { defaultMetric } from '../../../nn/metrics.ts'
+import { checkLabels, checkRows } from '../../../run/prepare/check-rows.ts'
+import { readUserFile } from '../../files/load-data.ts'
+import { readingFor } from '../../files/rows-for-model.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import { flagOf } from '../../terminal/output.ts'
+import type { EvaluateFlags } from './evaluate.ts'
+
+const accepted = ['target', 'sheet', 'headerRow', 'encoding', 'decimal', 'dates', 'json', 'quiet']
+
+/** Prints the loss and the metric. @returns false if the target is one column, which gets the full report instead */
+export async function evaluateTargets(trained: TrainedModel, file: string, command: Command, context: CommandContext): Promise<boolean> {
+  const { model, table } = trained
+  const { target, sheet, headerRow, encoding, decimal, dates } = command.opts<EvaluateFlags>()
+  const flags = present({ target, sheet, headerRow, encoding, decimal, dates }) as Parameters<typeof readingFor>[2]
+  const names = table.labels?.some((label, at) => label !== String(at)) ? table.labels : undefined
+  const reading = await readingFor(trained, file, target === undefined ? { ...flags, targets: names } : flags)
+  if (!reading.targets && !table.labels) return false
+  const foreign = Object.keys(command.opts()).find((name) => command.getOptionValueSource(name) === 'cli' && !accepted.includes(name))
+  if (foreign) throw new ConfigError(`${flagOf(foreign)}: does not apply — expected a target of one column (leave the flag out)`)
+  if (names && reading.targets?.some((name, at) => name !== names[at] && names.includes(name)))
+    throw new ConfigError(faultText('--target: the labels have another order', listed(names), target, 'leave the flag out'))
+
+  const rows = await readUserFile(file, reading, context.output)
+  const chosen = chooseObjective(trained, rows)
+  const loss = (table.isRegression && chosen.loss !== 'model' ? 'mean-squared-error' : chosen.loss) as LossName
+  const metric = loss === 'binary-cross-entropy' ? 'f1' : defaultMetric(loss)
+  const check = (table.preparation ?? table.columns ?? table.text) ? checkLabels : checkRows
+  check(model, rows, loss)
+  using stop = context.interrupts()
+  const found = await scoreNetwork(trained, rows, { loss, metric, signal: stop.signal })
+  const scores = { loss: found.loss, [metric]: found.metric }
+  const lines = Object.entries(scores).map(([name, score]) => `${name.padEnd(10)}${score.toPrecision(4)}`)
+  const origin = shownText(`The model ${model.name} was scored on ${counted(rows.rows, 'row')} of ${basename(file)}.`)
+  context.output.result({ model: model.name, rows: rows.rows, ...scores }, () => [origin, '', ...lines].join('\n'))
+  return true
+}

@@ -1,0 +1,49 @@
+import { throwIfAborted } from '../../base/abort.ts'
+import { arrayConstructor } from '../../base/memory/dtype.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { blocks } from '../../data/rows/blocks.ts'
+import { unlabelled } from '../../data/rows/unlabelled.ts'
+import { compileByLength } from '../compile-by-length.ts'
+import { parameterPrefix } from '../graph/graph.ts'
+import type { LossName } from '../losses.ts'
+import { type MetricName, metricOf } from '../metrics.ts'
+import type { Buffers } from '../runtime/executable.ts'
+import { evaluationGraph } from '../training-graph.ts'
+import { rowForm } from './model-rows.ts'
+import type { TrainedModel } from './trained-model.ts'
+
+const batchSize = 16
+
+/** Computes the loss and the metric of a network with one input on raw rows, as its training does. */
+export async function scoreNetwork(
+  { model, values, table }: TrainedModel,
+  rows: Dataset,
+  { loss, metric, signal }: { readonly loss: LossName; readonly metric: MetricName; readonly signal: AbortSignal },
+): Promise<{ readonly loss: number; readonly metric: number }> {
+  const form = rowForm(model, table)
+  await using executable = await compileByLength(model, (each) => evaluationGraph(each, loss, metric), form.padding, { batchSize })
+  const arrays = Object.fromEntries(
+    [...executable.inputs, ...executable.outputs].map(({ name, dtype, length }) => [
+      name,
+      name.startsWith(parameterPrefix) ? values[name.slice(parameterPrefix.length)] : new (arrayConstructor(dtype))(length),
+    ]),
+  ) as Buffers
+  const bound = executable.bind(arrays)
+  // The last batch repeats its rows, so that the rows without weight are valid, too.
+  const fill = (name: string, given: ArrayLike<number>): void =>
+    arrays[name]?.set(Array.from(arrays[name], (_, at) => given[at % given.length]!))
+  const tallies = new Float64Array(arrays['tally']?.length ?? 0)
+  let [sum, weight] = [0, 0]
+  for (const block of blocks(rows, { rows: batchSize })) {
+    const targets = Array.from(block.target?.values ?? [], (value) => (loss === 'cross-entropy' ? Math.max(unlabelled, value) : value))
+    fill(Object.keys(model.inputs)[0]!, form.read(block) as ArrayLike<number>)
+    fill('target', targets)
+    arrays['weight']!.fill(0).fill(1, 0, block.rows)
+    await bound.run()
+    throwIfAborted(signal)
+    sum += arrays['loss']![0]!
+    weight += loss === 'cross-entropy' ? targets.filter((target) => target !== unlabelled).length : block.rows
+    for (const at of tallies.keys()) tallies[at]! += arrays['tally']![at]!
+  }
+  return { loss: sum / weight, metric: metricOf(metric).value(sum / weight, tallies, weight) }
+}
