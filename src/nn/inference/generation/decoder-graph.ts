@@ -11,6 +11,7 @@ import type { Weighted } from '../../replace-head.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import type { OrtTensor } from '../../runtime/ort.ts'
 import { upTo } from '../../../base/up-to.ts'
+import { attentionOf, headsOf, isAttention } from './decoder-attention.ts'
 
 /**
  * `prompt` writes the tokens of one text into the cache. Its inputs are `tokens` `[capacity]`, and their number, `length`.
@@ -65,7 +66,7 @@ export class DecoderGraph {
       const range = [this.#integers(0), this.#input('length', 1)]
       this.#tokens = this.onnx.emit('Slice', [this.#input('tokens', capacity), ...range])
       this.#positions = this.onnx.emit('Slice', [this.#integers(...upTo(capacity)), ...range])
-      for (const node of graph.nodes) if (node.op === 'batchMatmul' && !node.attrs.transposeB) this.#valueOf(node.id)
+      for (const node of graph.nodes) if (isAttention(node)) this.#valueOf(node.id)
     }
   }
 
@@ -148,15 +149,9 @@ export class DecoderGraph {
     return parts.length === 1 ? parts[0]! : this.onnx.emit('Concat', parts, { axis: 1 })
   }
 
-  /** The number of different heads in a value of attention, `[batch, …, steps, width]`. */
-  #headsOf(id: string): number {
-    const { op, inputs } = this.#nodes.get(id)!
-    return elementCount(this.#shapeOf(op === 'concat' ? inputs[0]! : id).slice(1, -2))
-  }
-
   /** A value of attention as `[tokens, heads, width]`. */
   #byHead(id: string): string {
-    return this.#reshape(this.#valueOf(id), -1, this.#headsOf(id), this.#shapeOf(id).at(-1)!)
+    return this.#reshape(this.#valueOf(id), -1, headsOf(id, this.#nodes), this.#shapeOf(id).at(-1)!)
   }
 
   #rotation(frequencies: readonly number[]): (x: string) => string {
@@ -171,19 +166,16 @@ export class DecoderGraph {
     return more === 0 ? x : this.onnx.emit('Pad', [x, this.onnx.constant([0, 0, 0, 0, 0, more], [6], 'int64')])
   }
 
-  /** @param mixed - The product of the attention weights and the values. Its masks are left out, because the operator is causal. */
+  /** @param mixed - The product of the attention weights and the values. */
   #attention(mixed: NodeOf<'batchMatmul'>): string {
-    let scores = this.#nodes.get(mixed.inputs[0]!)!
-    let window = this.#capacity
-    for (; scores.op !== 'batchMatmul'; scores = this.#nodes.get(scores.inputs[0]!)!)
-      if (scores.op === 'causalMask') window = scores.attrs.window
-    const [heads, keyHeads] = [this.#headsOf(mixed.id), this.#headsOf(mixed.inputs[1]!)]
+    const { operands, attributes } = attentionOf(mixed, this.#nodes, this.#capacity)
+    const [heads, keyHeads] = [headsOf(mixed.id, this.#nodes), headsOf(mixed.inputs[1]!, this.#nodes)]
     // The operator needs heads whose width is a multiple of 8.
     const ownWidth = Number(mixed.shape.at(-1))
     const width = 8 * Math.ceil(ownWidth / 8)
     const isStep = this.#phase === 'step'
-    const sequences = [...scores.inputs, mixed.inputs[1]!].map((id) =>
-      this.#reshape(this.#padHeads(this.#byHead(id), width - ownWidth), ...(isStep ? [-1, 1] : [1, -1]), this.#headsOf(id) * width),
+    const sequences = operands.map((id) =>
+      this.#reshape(this.#padHeads(this.#byHead(id), width - ownWidth), ...(isStep ? [-1, 1] : [1, -1]), headsOf(id, this.#nodes) * width),
     )
     const caches = ['keys', 'values'].map((kind): Cache => {
       const [input, output, shape] = [`${kind}${mixed.id}`, `more ${kind}${mixed.id}`, [keyHeads, this.#capacity, width] as const]
@@ -196,8 +188,6 @@ export class DecoderGraph {
     const lengths = isStep
       ? [this.#positions, this.#integers(this.#capacity)]
       : [this.onnx.emit('Sub', ['length', this.#integers(1)]), 'length']
-    const sliding = window < this.#capacity && { local_window_size: window }
-    const attributes = { num_heads: heads, kv_num_heads: keyHeads, scale: { float: scores.attrs.factor }, ...sliding }
     const [inputs, result] = [[...sequences, ...caches.map(({ input }) => input), ...lengths], `mixed${mixed.id}`]
     this.onnx.node('GroupQueryAttention', inputs, attributes, [result, ...caches.map(({ output }) => output)], microsoft)
     return this.#reshape(this.#padHeads(this.#reshape(result, -1, heads, width), ownWidth - width), -1, heads * ownWidth)

@@ -2,6 +2,7 @@ import { elementCount } from '../../graph/graph.ts'
 import type { Weighted } from '../../replace-head.ts'
 import { OrtSession, type OrtTensor } from '../../runtime/ort.ts'
 import { type Cache, DecoderGraph, type Phase } from './decoder-graph.ts'
+import { PackedStep } from './decoder-packed.ts'
 
 /** The sizes of a {@link Decoder}. */
 export interface DecoderOptions {
@@ -16,7 +17,9 @@ export interface DecoderOptions {
 /** Computes a language model token by token. Each text has a slot in the key-value cache. Close it to free its native memory. */
 export class Decoder implements Disposable {
   readonly #options: DecoderOptions
-  readonly #graphs: Readonly<Record<Phase, DecoderGraph>>
+  readonly #graphs: Partial<Record<Phase, DecoderGraph>> = {}
+  /** If it is present, it replaces the graph of a step. It has only one thread. */
+  readonly #packed: PackedStep | undefined
   readonly #sessions: Partial<Record<Phase, OrtSession>> = {}
   /** A prompt is bound once for each slot, and a step once for each number of texts. */
   readonly #runs: Readonly<Record<Phase, (() => void)[]>> = { prompt: [], step: [] }
@@ -30,12 +33,15 @@ export class Decoder implements Disposable {
   constructor(source: Weighted, options: DecoderOptions) {
     const { slots, capacity, vocabulary } = options
     this.#options = options
-    this.#graphs = { prompt: new DecoderGraph(source, 'prompt', capacity), step: new DecoderGraph(source, 'step', capacity) }
-    this.#caches = this.#graphs.step.caches.map((cache) => ({ ...cache, data: new Float32Array(slots * elementCount(cache.shape)) }))
+    this.#graphs.prompt = new DecoderGraph(source, 'prompt', capacity)
+    this.#caches = this.#graphs.prompt.caches.map((cache) => ({ ...cache, data: new Float32Array(slots * elementCount(cache.shape)) }))
     this.#prompt = new Int32Array(capacity)
     this.#tokens = new Int32Array(slots)
     this.#positions = new Int32Array(slots)
     this.#logits = new Float32Array(slots * vocabulary)
+    const arrays = { tokens: this.#tokens, positions: this.#positions, logits: this.#logits, caches: this.#caches }
+    this.#packed = options.intraOpThreads === 1 ? PackedStep.open(source, arrays) : undefined
+    if (!this.#packed) this.#graphs.step = new DecoderGraph(source, 'step', capacity)
   }
 
   /** Starts a text in a slot. One pass computes all tokens except the last, which is the input of the next step. */
@@ -56,7 +62,7 @@ export class Decoder implements Disposable {
       const { vocabulary } = this.#options
       const logits: OrtTensor = { shape: [count, vocabulary], type: 'float32', data: this.#logits.subarray(0, count * vocabulary) }
       const integers = { tokens: this.#tokens.subarray(0, count), positions: this.#positions.subarray(0, count) }
-      this.#runs.step[count] = this.#bind('step', 0, count, integers, new Map([['logits', logits]]))
+      this.#runs.step[count] = this.#packed?.bind(count) ?? this.#bind('step', 0, count, integers, new Map([['logits', logits]]))
     }
     this.#runs.step[count]()
   }
@@ -85,6 +91,7 @@ export class Decoder implements Disposable {
 
   [Symbol.dispose](): void {
     for (const session of Object.values(this.#sessions)) session.close()
+    this.#packed?.[Symbol.dispose]()
   }
 
   #bind(
@@ -94,7 +101,7 @@ export class Decoder implements Disposable {
     integers: Readonly<Record<string, Int32Array<ArrayBuffer>>>,
     outputs: Map<string, OrtTensor>,
   ): () => void {
-    const { onnx, weights } = this.#graphs[phase]
+    const { onnx, weights } = this.#graphs[phase]!
     const inputs = new Map(weights)
     for (const [name, data] of Object.entries(integers)) inputs.set(name, { shape: [data.length], type: 'int32', data })
     for (const { input, output, shape, data } of this.#caches) {
