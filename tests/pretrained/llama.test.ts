@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { data, loadModel, loadPretrained, optim, train, TrainedModel } from '../../dist/index.js'
 import { arrayConstructor } from '../../src/base/memory/dtype.ts'
+import { planSplit } from '../../src/nn/graph/transforms/split-layers.ts'
 import { Decoder } from '../../src/nn/inference/generation/decoder.ts'
 import { sampleToken } from '../../src/nn/inference/generation/sample-token.ts'
 import { compile } from '../../src/nn/runtime/compile.ts'
@@ -37,8 +38,8 @@ async function lastLogitsOf(model: TrainedModel, given: readonly number[]): Prom
   return (await predictor.predict(Int32Array.from(given))).values.slice(-8)
 }
 
-function decoderOf({ model, values }: TrainedModel, capacity: number): Decoder {
-  return new Decoder({ model, values }, { slots: 1, capacity, vocabulary: model.parameters[0]!.shape[0]!, intraOpThreads: 1 })
+function decoderOf({ model, values }: TrainedModel, capacity: number, intraOpThreads = 1): Decoder {
+  return new Decoder({ model, values }, { slots: 1, capacity, vocabulary: model.parameters[0]!.shape[0]!, intraOpThreads })
 }
 
 describe.each(Object.entries(families))('%s', (family, { loss, firstGainGradient, greedy }) => {
@@ -81,6 +82,26 @@ it('computes the same with and without the cache, for a long text, a window and 
   decoder.begin(0, long)
   decoder.step(1)
   expect(largestDifference(decoder.logits(0).slice(-8), await lastLogitsOf(model, long))).toBeLessThan(1e-4)
+})
+
+it('computes the same with packed weights as on ONNX Runtime, also with adapters', async () => {
+  const { model, values, table } = (await loadPretrained(tinyModel('llama'))).adapt({ rank: 2, layers: 'block0.gate' })
+  const up = values['block0.gate.adapter.up']!.map((_, at) => Math.sin(at))
+  const adapted = new TrainedModel(model, { ...values, 'block0.gate.adapter.up': up }, table)
+  const [packed, plain] = [1, 2].map((threads) => {
+    using decoder = decoderOf(adapted, tokens.length, threads)
+    decoder.begin(0, tokens)
+    decoder.step(1)
+    return decoder.logits(0)
+  })
+  expect(packed).not.toEqual(plain)
+  expect(largestDifference(packed!, plain!)).toBeLessThan(1e-4)
+})
+
+it('splits all weights of the blocks for tp, also beside adapters', async () => {
+  const plain = await loadPretrained(tinyModel('qwen3'))
+  for (const { model } of [plain, plain.adapt({ rank: 2 })])
+    expect([...planSplit(model.graph, 2).parameters.keys()].filter((name) => name.endsWith('.weight'))).toHaveLength(2 * 7)
 })
 
 it.each([

@@ -51,13 +51,20 @@ export function planSplit(graph: Graph, ranks: number, rules: SplitRules = {}): 
     graph.nodes.filter((node) => kinds.some((kind) => kind === node.op) && isLayer(node) && !isShared(node)).map(({ id }) => id),
   )
   const tables = graph.nodes.filter((node) => node.op === 'embedding' && node.inputs[0].startsWith(parameterPrefix) && !isShared(node))
-  const byOutputs = begins === 'tables' ? new Set(tables.map(({ id }) => id)) : new Set(able)
-  // If a shard reaches an operator that needs the full value, the layers that it came from are excluded, and the search starts again.
-  for (;;) {
-    const attempt = tryPlan(graph, ranks, able, byOutputs, types, gathers)
-    if (!(attempt instanceof Set)) return attempt
-    for (const id of attempt) byOutputs.delete(id)
+  const search = (starts: readonly Node[]): SplitPlan => {
+    const byOutputs = new Set(starts.map(({ id }) => id))
+    // If a shard reaches an operator that needs the full value, the layers that it came from are excluded, and the search starts again.
+    for (;;) {
+      const attempt = tryPlan(graph, ranks, able, byOutputs, types, gathers)
+      if (!(attempt instanceof Set)) return attempt
+      for (const id of attempt) byOutputs.delete(id)
+    }
   }
+  if (begins === 'tables') return search(tables)
+  const layers = graph.nodes.filter(({ id }) => able.has(id))
+  // If the two factors of an adapter became a pair, their sum would be whole, and so the large weight beside them could not be split.
+  const ofWeights = !gathers && kinds.includes('conv') && search(layers.filter(({ inputs }) => !inputs[1].endsWith('.adapter.down')))
+  return ofWeights && ofWeights.layers.size > 0 ? ofWeights : search(layers)
 }
 
 /** @returns the split, or the layers that cannot be split. */

@@ -1,4 +1,5 @@
 import { koffi } from '../../../base/memory/koffi.ts'
+import { withHugePages } from '../../../base/memory/pages.ts'
 import { type MemoryPlan, planMemory } from './memory-plan.ts'
 import type { Slot, Step } from './step.ts'
 
@@ -13,7 +14,7 @@ interface Place {
 
 function placeOf(bytes: number): Place {
   const buffer = new ArrayBuffer(bytes + alignment)
-  const address = koffi.address(new Uint8Array(buffer)) as bigint
+  const address = koffi.address(withHugePages(new Uint8Array(buffer))) as bigint
   const start = -address & BigInt(alignment - 1)
   return { buffer, start: Number(start), address: address + start }
 }

@@ -1,4 +1,4 @@
-import { elementCount, type Graph, type Node, sameShape, type TensorType } from '../../graph/graph.ts'
+import { elementCount, type Graph, type Node, sameShape, type TensorType, valueTypes } from '../../graph/graph.ts'
 import { blockLength } from '../onednn/rules/cross-entropy.ts'
 import type { Fusions } from '../onednn/rules/rule.ts'
 import type { Assignment } from './assign.ts'
@@ -14,7 +14,7 @@ function canApply(node: Node, activation: Activation): boolean {
  * Finds the nodes that a primitive can compute together with its own node:
  * - an activation after a convolution, a product or a sum
  * - a ReLU after a batch norm, and its gradient with that of the batch norm
- * - the sum of a product and a graph input
+ * - the sum of a product and a graph input, or of a narrow product and any value
  * - the bias gradient with the filter gradient of a convolution
  * - the statistics of a batch with its normalisation, and the input gradient with the sums
  * - the gain and bias gradients with the input gradient of a layer norm
@@ -30,6 +30,7 @@ export function fuse(
 ): Omit<Assignment, 'sides'> {
   const handedBack = new Set(graph.outputs.map((output) => output.value))
   const nodes = new Map(graph.nodes.map((node) => [node.id, node]))
+  const types = valueTypes(graph)
   const activationOf = new Map<string, { id: string; op: Activation['op'] }>()
   const sumOf = new Map<string, { id: string; input: string }>()
   const companionsOf = new Map<string, readonly string[]>()
@@ -43,10 +44,11 @@ export function fuse(
       activationOf.set(node.id, { id: only.id, op: only.op })
       absorbed.add(only.id)
     }
-    const added = only && addedTo(graph, node, only)
+    const added = only && !absorbed.has(only.id) ? addedTo(types, node, only) : undefined
     if (added !== undefined) {
       sumOf.set(node.id, added)
       absorbed.add(added.id)
+      after.set(node.id, [added.input])
     }
     const siblings = new Set(node.inputs.flatMap((id) => consumers.get(id) ?? []))
     for (const companion of siblings) {
@@ -105,14 +107,16 @@ function isMaskOfNorm(
 /** Kernels sum longer products block by block. Accumulating those into the output would round differently from a separate addition. */
 const longestSum = 256
 
-/** Matches the sum of a product without a bias and a graph input, as in gradient accumulation. */
-function addedTo(graph: Graph, product: Node, sum: Node): { id: string; input: string } | undefined {
-  if (product.op !== 'matmul' || product.inputs.length !== 2 || sum.op !== 'add') return undefined
-  const [left] = product.inputs
-  const { shape } = (graph.nodes.find(({ id }) => id === left) ?? graph.inputs.find(({ name }) => name === left)) as TensorType
-  if (Number(shape[product.attrs.transposeA ? 0 : 1]) > longestSum) return undefined
-  const input = graph.inputs.find(({ name }) => name === sum.inputs.find((id) => id !== product.id))
-  return input && sameShape(input.shape, product.shape) ? { id: sum.id, input: input.name } : undefined
+/** A product over so few elements, such as that of an adapter, takes no longer than a separate addition would. */
+const narrowSum = 32
+
+/** Matches the sum of a product without a bias and a graph input, as in gradient accumulation. A narrow product is added to any value. */
+function addedTo(types: ReadonlyMap<string, TensorType>, product: Node, sum: Node): { id: string; input: string } | undefined {
+  const input = sum.inputs.find((id) => id !== product.id)
+  if (product.op !== 'matmul' || product.inputs.length !== 2 || sum.op !== 'add' || input === undefined) return undefined
+  const other = types.get(input) as TensorType
+  const inner = Number(types.get(product.inputs[0] as string)?.shape[product.attrs.transposeA ? 0 : 1])
+  return inner <= ('op' in other ? narrowSum : longestSum) && sameShape(other.shape, product.shape) ? { id: sum.id, input } : undefined
 }
 
 /** Operators whose primitives compute the values of more than one companion. */

@@ -13,7 +13,7 @@ const alignment = 64
 
 /**
  * Assigns offsets to slots. Slots that are never live at the same time share memory. Each slot gets the lowest offset that is free for its
- * whole lifetime. The result of an element-wise step overwrites an operand that is not read again.
+ * whole lifetime. The result of a copy or an element-wise step overwrites an operand that is not read again.
  */
 export function planMemory(steps: readonly Step[]): MemoryPlan {
   const spans = lifetimes(steps)
@@ -63,9 +63,9 @@ function lifetimes(steps: readonly Step[]): Spans {
 function mergeInPlace(steps: readonly Step[], spans: Spans): Map<Slot, Slot> {
   const places = new Map<Slot, Slot>()
   steps.forEach((step, n) => {
-    if (step.kind !== 'primitive' || step.inPlace === undefined) return
-    if (step.inPlace.some((slot) => slot.within !== undefined)) return
-    const [from, to] = [rootOf(places, step.inPlace[0]), step.inPlace[1]]
+    const pair = step.kind === 'copy' ? ([step.from, step.to] as const) : step.kind === 'primitive' && step.inPlace
+    if (!pair || pair.some((slot) => slot.within !== undefined)) return
+    const [from, to] = [rootOf(places, pair[0]), pair[1]]
     const [before, after] = [spans.get(from), spans.get(to)]
     if (before === undefined || after === undefined || from.bytes !== to.bytes) return
     if (before[1] !== n || after[0] !== n) return

@@ -141,6 +141,12 @@ function emitWithRow({ node, record, resources, fusions }: EmitContext<OpName>, 
   record.run(resources.primitive(operation, { activation: followedBy?.op }), { src, src1, dst }, inPlaceOf(src, dst, followedBy))
 }
 
+/** One step of another operator. `dst` may be `src`, or may take over its memory. */
+export function emitBinary(record: Recorder, operator: Operator, src: Operand, src1: Operand, dst: Operand): void {
+  const primitive = record.resources.primitive({ kind: 'binary', operator, data: src.descriptor, right: src1.descriptor })
+  record.run(primitive, { src, src1, dst }, [src, dst])
+}
+
 /** a + b */
 export const add = binary('add')
 

@@ -70,7 +70,7 @@ export function isLarge(result: readonly number[], inner = 0): boolean {
   return elementCount(result) * inner >= anchorSize
 }
 
-/** Inputs: A, B, bias. The same primitive applies an activation that follows, or adds the product to an input of the graph. */
+/** Inputs: A, B, bias. The same primitive applies an activation that follows, or adds the product to another value. */
 export const matmul: DnnRule<'matmul'> = {
   anchors: (node, [a]) => isLarge(node.shape.map(Number), a?.at(node.attrs.transposeA ? -2 : -1)),
   emit(context) {

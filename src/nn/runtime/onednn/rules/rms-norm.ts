@@ -1,6 +1,7 @@
 /** RMS normalisation and its gradient. Primitives sum and scale the rows, and a loop computes the factor of each row. */
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Slot } from '../../partition/step.ts'
+import { emitBinary } from './elementwise.ts'
 import { emitProduct } from './matmul.ts'
 import { type DnnRule, floats, hasRows, inputsOf, rowsOf } from './rule.ts'
 
@@ -38,10 +39,8 @@ function rowSteps(record: Recorder, [rows, width]: readonly [number, number], re
   const operand = (slot: Slot, shape: readonly number[]) => ({ slot, descriptor: resources.plain(shape) })
   // oneDNN has a fast kernel for factors per channel, but not per row.
   const image = [1, rows, width, 1]
-  const combine = (operator: 'add' | 'mul', a: Slot, b: Slot, shapeOfB = image): void => {
-    const [src, src1, dst] = [operand(a, image), operand(b, shapeOfB), operand(result, image)]
-    record.run(resources.primitive({ kind: 'binary', operator, data: src.descriptor, right: src1.descriptor }), { src, src1, dst })
-  }
+  const combine = (operator: 'add' | 'mul', a: Slot, b: Slot, shapeOfB = image): void =>
+    emitBinary(record, operator, operand(a, image), operand(b, shapeOfB), operand(result, image))
   const scale = (x: Slot, factors: Slot): void => combine('mul', x, factors, [1, rows, 1, 1])
   const dots = (a: Slot, b: Slot): Slot => {
     const sums = record.newSlot(rows)

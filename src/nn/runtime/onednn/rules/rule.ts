@@ -22,7 +22,7 @@ export interface EmitContext<O extends OpName> {
   /** The masks of the batch norms with a fused ReLU, by the id of the ReLU. */
   readonly rectified: Map<string, Operand>
   /** The tables of rotary positions in this executable, which all layers share. */
-  readonly rotations: Map<string, Float32Array>
+  readonly rotations: Map<string, readonly Operand[]>
   readonly nodes: ReadonlyMap<string, Node>
   /** True when a node of `op` in the same graph takes the value `id` as its input number `input`. */
   usedBy(id: string, op: OpName, input: number): boolean
@@ -47,7 +47,7 @@ export interface Fusions {
   readonly activationOf: ReadonlyMap<string, { readonly id: string; readonly op: 'relu' | 'tanh' | 'sigmoid' }>
   /** The companions of a node, by node id: other nodes whose values its primitive also computes. */
   readonly companionsOf: ReadonlyMap<string, readonly string[]>
-  /** The fused sum of a product and a graph input, by the product's id. */
+  /** The fused sum of a product and another value, by the product's id. */
   readonly sumOf: ReadonlyMap<string, { readonly id: string; readonly input: string }>
   /** The ReLU gradients that the gradient of a batch norm applies itself, by their ids. */
   readonly masks: ReadonlyMap<string, { readonly relu: string; readonly upstream: string }>
