@@ -1,7 +1,5 @@
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
-
-/** Runs a script in a new process, and returns the numbers that it prints. */
-type RunScript = (script: readonly [string, ...string[]]) => Promise<Readonly<Record<string, number>>>
+import { type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type Bench, numbersOf } from './sides.ts'
 
 const prompts = [
   'Once upon a time, in a small village by the sea, there lived',
@@ -15,23 +13,23 @@ const prompts = [
 ]
 
 /** Greedy generation of 64 tokens for each prompt, in tokens per second of processor time. */
-export async function* generationRows(bench: BenchContext & { readonly hasPeer: boolean }, run: RunScript): AsyncGenerator<BenchRow> {
+export async function* generationRows(bench: Bench, model: string): AsyncGenerator<BenchRow> {
   for (const count of bench.quick ? [1] : [1, prompts.length]) {
-    const title = `tokens per second of distilgpt2${count === 1 ? '' : `, ${count} prompts at once`}`
-    yield bench.kept.find((row) => row.case === title) ?? (await measured(bench, run, title, count))
+    const title = `tokens per second of ${model.split('/')[1]}${count === 1 ? '' : `, ${count} prompts at once`}`
+    yield bench.kept.find((row) => row.case === title) ?? (await measured(bench, model, title, count))
   }
 }
 
-async function measured(bench: Parameters<typeof generationRows>[0], run: RunScript, title: string, count: number): Promise<BenchRow> {
-  const job = JSON.stringify({ model: 'distilbert/distilgpt2', prompts: prompts.slice(0, count), tokens: 64 })
+async function measured(bench: Bench, model: string, title: string, count: number): Promise<BenchRow> {
+  const job = JSON.stringify({ model, prompts: prompts.slice(0, count), tokens: 64 })
   const [ours, theirs]: [number[], number[]] = [[], []]
   let note = 'pip install torch==2.13.0 transformers'
   for (let round = 0; round < (bench.rounds ?? 3); round++) {
     bench.log(`pretrained: ${title}, round ${round + 1}`)
-    const own = await run(['generation.mjs', job])
+    const own = await numbersOf(bench, ['generation.mjs', job])
     ours.push(own['tokensPerSecond']!)
     if (!bench.hasPeer) continue
-    const other = await run(['peers/generation.py', job])
+    const other = await numbersOf(bench, ['peers/generation.py', job])
     theirs.push(other['tokensPerSecond']!)
     note = own['checksum'] === other['checksum'] ? 'the same tokens' : 'the tokens differ'
   }

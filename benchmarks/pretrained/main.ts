@@ -1,37 +1,20 @@
-import { execFile } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
-import { promisify } from 'node:util'
+import { join } from 'node:path'
 import { data, loadPretrained, optim, summarizeRun, train } from 'tutti'
-import { type BenchContext, type BenchRow, cacheFolder, mean, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, relativeSpread } from 'tutti/bench'
 import { generationRows } from './generation.ts'
+import { languageStepRows, processRows } from './language-steps.ts'
+import { perplexityRows } from './perplexity.ts'
+import { type Bench, benchOf, compared, dataFile, install, type Measure, type Numbers, numbersOf, smolLm2 } from './sides.ts'
 
-const execute = promisify(execFile)
+export { threads, versions } from './sides.ts'
 
-export const threads = '1 each'
-
-const found: Record<string, string> = {}
-export const versions = () => found
-
-const python = process.env['TUTTI_PYTHON'] || 'python3'
-const install = 'pip install torch==2.13.0 transformers peft'
 const miniLm = 'sentence-transformers/all-MiniLM-L6-v2'
-const allParts = ['steps', 'start', 'traffic', 'generation', 'accuracy']
-
-/** The numbers that a script prints, by name. */
-type Numbers = Readonly<Record<string, number>>
-
-interface Bench extends BenchContext {
-  readonly hasPeer: boolean
-}
+const allParts = ['steps', 'start', 'traffic', 'generation', 'accuracy', 'adapters', 'answers', 'ddp', 'fsdp', 'perplexity']
 
 /** Measures fine-tuning and generation with real models. Every round is a new process. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
-  const hasPeer = await execute(python, ['-c', 'import torch, transformers, peft']).then(
-    () => true,
-    () => false,
-  )
-  const bench = { ...context, hasPeer }
+  const bench = await benchOf(context)
   const parts = process.env['TUTTI_BENCH_CASES']?.split(';') ?? (context.quick ? ['steps'] : allParts)
   if (parts.some((part) => !allParts.includes(part))) throw new Error(`bench: TUTTI_BENCH_CASES — expected some of ${allParts.join(';')}`)
   if (parts.includes('steps')) {
@@ -43,8 +26,13 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     yield* startRows(bench, 'FacebookAI/roberta-base', 'RoBERTa (499 MB)')
   }
   if (parts.includes('traffic')) yield await trafficRow(bench)
-  if (parts.includes('generation')) yield* generationRows(bench, (script) => numbersOf(bench, script))
+  if (parts.includes('generation')) yield* generationRows(bench, 'distilbert/distilgpt2')
   if (parts.includes('accuracy')) yield* accuracyRows(bench)
+  if (parts.includes('adapters')) yield* languageStepRows(bench)
+  if (parts.includes('answers')) yield* generationRows(bench, smolLm2)
+  if (parts.includes('ddp')) yield* processRows(bench, 'bsp')
+  if (parts.includes('fsdp')) yield* processRows(bench, 'fsdp')
+  if (parts.includes('perplexity')) yield* perplexityRows(bench)
 }
 
 const trained = { all: 'all parameters', adapters: 'adapters', head: 'frozen body' } as const
@@ -135,55 +123,4 @@ export async function* accuracyRows(bench: Bench): AsyncGenerator<BenchRow> {
       note,
     }
   }
-}
-
-/** One row, and how it is read from the output of the scripts. Lower is better. */
-interface Measure extends Pick<BenchRow, 'case' | 'unit'> {
-  of(numbers: Numbers): number
-}
-
-/** A script and its arguments. */
-type Script = readonly [string, ...string[]]
-
-/** Runs both scripts in turn. Each round gives a value for all rows. */
-async function* compared(
-  bench: Bench,
-  model: string,
-  rows: readonly Measure[],
-  own: Script,
-  other: Script,
-  peerName: string,
-): AsyncGenerator<BenchRow> {
-  const kept = bench.kept.filter((row) => rows.some((each) => each.case === row.case))
-  if (kept.length === rows.length) return yield* kept
-  // The download is not measured.
-  await loadPretrained(`hf:${model}`, { signal: bench.signal })
-  const hasPeer = bench.hasPeer || !other[0].endsWith('.py')
-  const [ours, theirs]: [Numbers[], Numbers[]] = [[], []]
-  for (let round = 0; round < (bench.rounds ?? 3); round++) {
-    bench.log(`pretrained: ${rows[0]!.case}, round ${round + 1}`)
-    ours.push(await numbersOf(bench, own))
-    if (hasPeer) theirs.push(await numbersOf(bench, other))
-  }
-  for (const { of, ...row } of rows) {
-    const ratios = theirs.map((numbers, round) => of(numbers) / of(ours[round]!))
-    const peer = hasPeer ? { peer: median(theirs.map(of)), ratio: median(ratios) } : { peer: null, ratio: null, note: install }
-    yield { ...row, ours: median(ours.map(of)), peerName, ...peer, spread: relativeSpread(hasPeer ? ratios : ours.map(of)) }
-  }
-}
-
-async function numbersOf({ dir, signal }: Bench, [script, ...args]: Script): Promise<Numbers> {
-  // Without this, both libraries ask the hub for newer files, which is not what is measured.
-  const env = { ...process.env, ...(/first[-_]step/.test(script) && { HF_HUB_OFFLINE: '1' }) }
-  const { stdout } = await execute(script.endsWith('.py') ? python : process.execPath, [join(dir, script), ...args], { signal, env })
-  const { versions: used, ...numbers } = JSON.parse(stdout) as Readonly<Record<string, unknown>>
-  Object.assign(found, used)
-  return numbers as Numbers
-}
-
-function dataFile(bench: Bench, name: string): string | undefined {
-  const roots = [...(process.env['TUTTI_DATA'] ?? '').split(delimiter), 'data', '../shared/data', cacheFolder()]
-  const path = roots.map((root) => join(root, name)).find(existsSync)
-  if (path === undefined) bench.log(`pretrained: the rows that need ${name} are left out (put it below a folder of TUTTI_DATA)`)
-  return path
 }

@@ -8,7 +8,7 @@ import transformers
 
 job = json.loads(sys.argv[1])
 torch.set_num_threads(1)
-model = transformers.AutoModelForCausalLM.from_pretrained(job["model"]).eval()
+model = transformers.AutoModelForCausalLM.from_pretrained(job["model"], dtype=torch.float32).eval()
 tokenizer = transformers.AutoTokenizer.from_pretrained(job["model"], padding_side="left")
 tokenizer.pad_token = tokenizer.eos_token
 
