@@ -3,10 +3,14 @@ import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { data, loadModel, loadPretrained, optim, train, TrainedModel } from '../../dist/index.js'
 import { arrayConstructor } from '../../src/base/memory/dtype.ts'
+import { bindBatch } from '../../src/nn/graph/bind.ts'
 import { planSplit } from '../../src/nn/graph/transforms/split-layers.ts'
 import { Decoder } from '../../src/nn/inference/generation/decoder.ts'
 import { sampleToken } from '../../src/nn/inference/generation/sample-token.ts'
 import { compile } from '../../src/nn/runtime/compile.ts'
+import type { Buffers, Executable } from '../../src/nn/runtime/executable.ts'
+import { hasLibrary } from '../../src/nn/runtime/onednn/library.ts'
+import { compilePartitioned } from '../../src/nn/runtime/partition/partitioned.ts'
 import { shorten, stepsOf } from '../../src/nn/shorten.ts'
 import { inferenceGraph, trainingGraph } from '../../src/nn/training-graph.ts'
 import { hasHubModel } from '../hub.ts'
@@ -38,6 +42,17 @@ async function lastLogitsOf(model: TrainedModel, given: readonly number[]): Prom
   return (await predictor.predict(Int32Array.from(given))).values.slice(-8)
 }
 
+async function runOnTokens(step: Executable, values: TrainedModel['values']): Promise<Buffers> {
+  const all = [...step.inputs, ...step.outputs]
+  const arrays = Object.fromEntries(all.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length).fill(1)]))
+  for (const [name, own] of Object.entries(values)) arrays[`param:${name}`]!.set(own)
+  arrays['tokens']!.set(tokens.slice(0, -1))
+  arrays['target']!.set(tokens.slice(1))
+  arrays['divisor']!.fill(tokens.length - 1)
+  await step.bind(arrays).run()
+  return arrays
+}
+
 function decoderOf({ model, values }: TrainedModel, capacity: number, intraOpThreads = 1): Decoder {
   return new Decoder({ model, values }, { slots: 1, capacity, vocabulary: model.parameters[0]!.shape[0]!, intraOpThreads })
 }
@@ -47,13 +62,7 @@ describe.each(Object.entries(families))('%s', (family, { loss, firstGainGradient
     const { model, values } = await loadPretrained(tinyModel(family))
     expect(stepsOf(model)).toBe(2048)
     await using step = await compile(trainingGraph(shorten(model, tokens.length - 1), 'cross-entropy'), { batchSize: 1 })
-    const all = [...step.inputs, ...step.outputs]
-    const arrays = Object.fromEntries(all.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length).fill(1)]))
-    for (const [name, own] of Object.entries(values)) arrays[`param:${name}`]!.set(own)
-    arrays['tokens']!.set(tokens.slice(0, -1))
-    arrays['target']!.set(tokens.slice(1))
-    arrays['divisor']!.fill(tokens.length - 1)
-    await step.bind(arrays).run()
+    const arrays = await runOnTokens(step, values)
     expect(arrays['loss']![0]).toBeCloseTo(loss, 4)
     expect(largestDifference(arrays['gradient:block0.norm1.gain']!, firstGainGradient)).toBeLessThan(1e-4)
   })
@@ -96,6 +105,16 @@ it('computes the same with packed weights as on ONNX Runtime, also with adapters
   })
   expect(packed).not.toEqual(plain)
   expect(largestDifference(packed!, plain!)).toBeLessThan(1e-4)
+})
+
+it.runIf(hasLibrary())('has the same gradients of adapters on both backends', async () => {
+  const { model, values } = (await loadPretrained(tinyModel('qwen3'), { maxTokens: tokens.length - 1 })).adapt({ rank: 2 })
+  const moved = Object.fromEntries(Object.entries(values).map(([name, own]) => [name, own.map((value, at) => value + 0.1 * Math.sin(at))]))
+  const graph = bindBatch(trainingGraph(model, 'cross-entropy'), 1)
+  await using plain = await compile(graph, { batchSize: 1 })
+  await using fused = await compilePartitioned(graph, { intraOpThreads: 1, eager: true })
+  const [expected, got] = [await runOnTokens(plain, moved), await runOnTokens(fused, moved)]
+  for (const { name } of graph.outputs) expect(largestDifference(got[name]!, expected[name]!), name).toBeLessThan(1e-4)
 })
 
 it('splits all weights of the blocks for tp, also beside adapters', async () => {

@@ -63,7 +63,7 @@ function lifetimes(steps: readonly Step[]): Spans {
 function mergeInPlace(steps: readonly Step[], spans: Spans): Map<Slot, Slot> {
   const places = new Map<Slot, Slot>()
   steps.forEach((step, n) => {
-    const pair = step.kind === 'copy' ? ([step.from, step.to] as const) : step.kind === 'primitive' && step.inPlace
+    const pair = 'inPlace' in step && step.inPlace
     if (!pair || pair.some((slot) => slot.within !== undefined)) return
     const [from, to] = [rootOf(places, pair[0]), pair[1]]
     const [before, after] = [spans.get(from), spans.get(to)]

@@ -167,6 +167,11 @@ export class Recorder {
     this.steps.push({ kind: 'copy', from, to })
   }
 
+  /** Like {@link copy}, but `to` takes over the memory of `from` if no later step reads that. */
+  move(from: Slot, to: Slot): void {
+    this.steps.push({ kind: 'copy', from, to, inPlace: [from, to] })
+  }
+
   /** Adds a step that fills a slot with zeros. */
   clear(slot: Slot): void {
     this.steps.push({ kind: 'fill', slot, value: 0 })

@@ -47,6 +47,8 @@ export interface CopyStep {
   readonly kind: 'copy'
   readonly from: Slot
   readonly to: Slot
+  /** As for a primitive. The copy then costs nothing. */
+  readonly inPlace?: readonly [from: Slot, to: Slot]
 }
 
 /** Fills a slot with one float32 value. */

@@ -95,7 +95,7 @@ export const matmul: DnnRule<'matmul'> = {
     const primitive = resources.primitive({ kind: 'matmul', packs, ...layouts }, { activation: activation?.op, adds: sum !== undefined })
     const slot = record.defineNew(loss ?? (activation ?? sum ?? node).id)
     if (loss !== undefined) record.define(node.id, slot)
-    if (sum !== undefined) record.copy(record.plainSlot(sum.input), slot)
+    if (sum !== undefined) record.move(record.plainSlot(sum.input), slot)
     const shift = bias === undefined ? undefined : record.readPlain(bias, [1, columns])
     record.run(primitive, { src, weights, bias: shift, dst: { slot, descriptor: dst } })
   },
