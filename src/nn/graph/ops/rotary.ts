@@ -68,7 +68,7 @@ export function rotationTable(steps: number, frequencies: readonly number[]): Fl
 }
 
 /** Turns rows of 2·`half` elements by a {@link rotationTable}. */
-export function rotate(x: NumericArray, table: Float32Array, half: number, result: NumericArray): void {
+export function rotate(x: ArrayLike<number>, table: Float32Array, half: number, result: NumericArray): void {
   for (let row = 0; row < x.length; row += 2 * half) {
     const angles = row % table.length
     for (let i = 0; i < half; i++) {
