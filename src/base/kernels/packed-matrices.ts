@@ -1,3 +1,4 @@
+import { release } from '../memory/mapped.ts'
 import { withHugePages } from '../memory/pages.ts'
 import { ReservedMemory } from './kernel-memory.ts'
 
@@ -79,6 +80,7 @@ export class PackedMatrices {
       const to = address + (first / 4) * (bytes / 4 / panels)
       if (!this.#memory.exports.packPanels(this.#input.byteOffset, to, bytes / 4, 4 * Math.ceil(rows / 4), chunks, isNarrow)) return false
     }
+    release(values)
     return true
   }
 
