@@ -6,6 +6,7 @@ import type { Instruction } from '../program/program.ts'
 import type { SharedStep } from './tensor-parallel.ts'
 import { unitStarts } from './unit-starts.ts'
 import { upTo } from '../../base/up-to.ts'
+import { rederiveWeights } from './rederive-weights.ts'
 
 /** Smaller parameters stay whole on every rank, because sharding them would cost more than it saves. */
 const leastElements = 256
@@ -48,7 +49,11 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
     sharded.set(name, { name, size: rows * width, lengths })
   }
   const { segments } = cut(graph, unitStarts(graph, new Map([...sharded].map(([name, { size }]) => [name, size]))))
-  const units = segments.map((segment) => withWholeParameters(segment.graph, sharded))
+  const graphs = segments.map((segment) => segment.graph)
+  const units = rederiveWeights(graph, graphs, manyElements)
+    // Frozen layers before the first trained one have no backward pass.
+    .filter(({ outputs }) => outputs.length > 0)
+    .map((each) => withWholeParameters(each, sharded))
   return {
     pieces: Object.fromEntries(units.map(({ piece }, n) => [`unit ${n}`, piece])),
     buckets: [

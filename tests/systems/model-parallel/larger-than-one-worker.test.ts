@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../../dist/index.js'
+import { buildContext } from '../../../src/engine/program/build-context.ts'
+import { shardParameters } from '../../../src/engine/sharding/shard-parameters.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
 import { slow } from '../../slow.ts'
@@ -58,6 +60,23 @@ it('learns the same if the last workers have no shard of a layer', async () => {
   const model = nn.model('narrow', { x: [21] }, ({ x }) => nn.dense(nn.relu(nn.dense(nn.relu(nn.dense(x, 64)), 10)), 3))
   const spec = { data: rows, model, fabric: 'virtual', optimizer: optim.sgd({ learningRate: 0.01 }), until: { steps: 2 } } as const
   expect(distance(await run({ ...spec, system: 'fsdp', workers: 7 }), await run({ ...spec, system: 'solo' }))).toBeLessThan(1e-5)
+})
+
+it('fsdp gathers a large parameter again instead of keeping its slices', slow, async () => {
+  const model = nn.model('sliced', { x: [21] }, ({ x }) => {
+    const joined = nn.parameter(x, 'joined', [1600, 800], { init: nn.init.uniform(0.05) })
+    let h = nn.dense(x, 800)
+    for (const half of [0, 1]) {
+      const weight = nn.slice(joined, 0, 800 * half, 800 * (half + 1))
+      h = nn.dense(h.builder.add('matmul', [h, weight], { transposeA: false, transposeB: true }, `half${half}`), 800)
+    }
+    return nn.dense(h, 3)
+  })
+  const context = buildContext(model as never, 'cross-entropy', 4, { worldSize: 2, steps: 1, evaluateEvery: 1, reproducible: false })
+  const forward = Object.values(shardParameters(context).pieces!).filter((_, n, all) => n < all.length / 2)
+  expect(forward.flatMap(({ outputs }) => outputs).filter(({ shape }) => Number(shape[0]) >= 800)).toEqual([])
+  const spec = { data: rows, model, fabric: 'virtual', optimizer: optim.sgd({ learningRate: 1e-4 }), until: { steps: 2 } } as const
+  expect(distance(await run({ ...spec, system: 'fsdp', workers: 2 }), await run({ ...spec, system: 'solo' }))).toBeLessThan(1e-6)
 })
 
 it('keepBest starts at the resumed step if the first run did not use it', async () => {
