@@ -197,6 +197,7 @@ const slowFiles: readonly string[] = [
   'tests/pretrained/predict-command.test.ts',
   'tests/pretrained/run-command.test.ts',
   'tests/pretrained/text-embedder.test.ts',
+  'tests/pretrained/text-pairs.test.ts',
   'tests/released/free-options.test.ts',
   'tests/setup.test.ts',
   'tests/sites/commands.test.ts',

@@ -5,6 +5,7 @@ import { basename, delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { data, type Dataset } from 'tutti'
 import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from 'tutti/bench'
+import { translation } from './translation.ts'
 
 /** A file. `values` is the column of a regression target that is not the last column. */
 interface Table {
@@ -38,6 +39,7 @@ export const threads = '1 each'
 
 /** The test score of `tutti run --data` without options, next to gradient boosting on the same rows. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
+  if (process.env['TUTTI_BENCH_CASES'] === 'translation') return yield await translation(context)
   const rows: BenchRow[] = []
   for (const table of others ?? tables) {
     const row = context.kept.find((kept) => kept.case === basename(table.file)) ?? (await measure(context, table))

@@ -31,3 +31,6 @@ export function chosenColumn(
     asked === undefined ? ['a column of text', 'this model reads texts'] : [`the column ${asked}`, 'rename the column, or choose another']
   throw new DataError(faultText(`text: ${where} has no texts for the model`, expected, listed(names) || 'no columns', fix))
 }
+
+/** The columns in which a language model looks for its prompts, in this order. @param trainedOn - That of its training */
+export const promptColumns = (trainedOn: string | undefined): string[] => [...new Set([trainedOn ?? 'text', 'text', 'messages', 'prompt'])]

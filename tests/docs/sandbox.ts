@@ -23,9 +23,13 @@ export async function enterSandbox(name: string): Promise<string> {
   writeTables()
   writeFileSync('reviews.csv', reviewsCsv(60))
   writeEncoder('encoder')
-  for (const name of ['gpt2', 'timm-resnet', 'dinov2']) cpSync(join(root, 'tests/golden/pretrained', name), name, { recursive: true })
+  for (const name of ['gpt2', 'llama', 'timm-resnet', 'dinov2'])
+    cpSync(join(root, 'tests/golden/pretrained', name), name, { recursive: true })
   writeFileSync('sentences.csv', 'text\nthe film was good\nthe end is bad\n')
   writeFileSync('prompts.txt', 'once upon\nthe end\n')
+  for (const name of ['train', 'test', 'prompts']) writeFileSync(`${name}.jsonl`, '{"prompt": "once", "completion": " upon"}\n'.repeat(10))
+  writeFileSync('pairs.csv', `en,de\n${'A dog runs.,Ein Hund rennt.\n'.repeat(10)}`)
+  writeFileSync('hits.csv', 'query,passage\ngood film,the film was good\n')
   writeImages()
   await writePictures()
   writeModels()
@@ -35,10 +39,12 @@ export async function enterSandbox(name: string): Promise<string> {
 
 /** Replaces the models of the hub in a command or an example with tiny ones in the sandbox. */
 export function withTinyModels(text: string): string {
-  return text.replaceAll(
-    /hf:[\w./-]+/g,
-    (name) => ['gpt2', 'timm-resnet', 'dinov2'].find((tiny) => name.includes(tiny.replace('timm-', ''))) ?? 'encoder',
-  )
+  return text
+    .replaceAll(/hf:\w+\/SmolLM[\w.-]+/g, 'llama')
+    .replaceAll(
+      /hf:[\w./-]+/g,
+      (name) => ['gpt2', 'timm-resnet', 'dinov2'].find((tiny) => name.includes(tiny.replace('timm-', ''))) ?? 'encoder',
+    )
 }
 
 function writeTables(): void {

@@ -68,6 +68,57 @@ describe('adapters between sites', slow, () => {
     expect((await tutti('predict', out, '--input', 'bad film bad')).stdout).toMatch(/^bad/)
   })
 
+  describe('of a language model', () => {
+    const llama = join(import.meta.dirname, '../golden/pretrained/llama')
+    const words = ['cat', 'dog', 'fish']
+
+    /** Each site knows one answer. */
+    function offer(rank: number, answer = words[(rank + 1) % 3]): Disposable {
+      const columns = ['prompt', 'completion']
+      const rows = Array.from({ length: 150 }, (_, row) => [`${row} ${words[rank]}`, row % 2 ? answer : words[(rank + 1) % 3]])
+      const pairs = { file: writeTable(now.root, `pairs-${rank}-${answer}.csv`, rows, columns), columns }
+      return now.sites.rules(rank, (rules) => Object.assign(rules, { tables: { pairs }, models: [llama] }))
+    }
+
+    it('learn the answers of all sites with tutti run --group', async () => {
+      using _north = offer(0)
+      using _east = offer(1)
+      using _south = offer(2)
+      const { name, home } = now.sites.local
+      const out = join(now.root, 'chat')
+      await now.group.close()
+      vi.stubEnv('TUTTI_HOME', home)
+      const flags = [
+        '--data',
+        'pairs',
+        '--model',
+        llama,
+        '--adapt',
+        '8',
+        '--max-tokens',
+        '16',
+        '--learning-rate',
+        '0.02',
+        '--system',
+        'bsp',
+        '--steps',
+        '60',
+      ]
+      const { stdout, stderr } = await tutti('run', '--group', name, ...flags, '--out', out, '--json').finally(vi.unstubAllEnvs)
+      now.group = await openGroup(name, { home, onNote() {} })
+      expect(JSON.parse(stdout).score?.name, stdout + stderr).toBe('perplexity')
+      expect((await tutti('predict', out, ...words.flatMap((word) => ['--input', ` ${word}`]))).stdout).toBe('"dog"\n"fish"\n"cat"\n')
+
+      const model = (await loadPretrained(llama, { maxTokens: 16 })).adapt({ rank: 4 })
+      const data = await now.group.table('pairs', { test: 0.2 })
+      const before = await data.score(model)
+      const spec = { model, data, optimizer: optim.adam({ learningRate: 0.01 }), until: { steps: 2 } }
+      for (const system of ['local', 'fl-secagg']) expect(await data.score((await train({ ...spec, system })).model)).toBeLessThan(before)
+      using _empty = offer(2, '')
+      await expect(data.score(model)).rejects.toThrow('site south refuses: one of its rows has no answer')
+    })
+  })
+
   it('names a site that has another model', async () => {
     using _ = now.sites.rules(2, (rules) => Object.assign(rules, { models: [tinyEncoder('distilbert')] }))
     await expect(trained('local', 1)).rejects.toThrow('site south refuses: it has no equal copy of the model bert')

@@ -1,4 +1,4 @@
-import { parseCount } from '../terminal/parse.ts'
+import { parseBoolean, parseCount } from '../terminal/parse.ts'
 
 /** The flags of `tutti run` for a model that is already trained. */
 export const fineTuning = {
@@ -10,5 +10,6 @@ export const fineTuning = {
     repeatable: true,
   },
   maxTokens: { value: 'n', doc: 'cut texts after n tokens; fewer are faster (default: set by the model)', parse: parseCount },
+  template: { negated: true, doc: 'join each prompt and its answer without the chat template', parse: parseBoolean },
   imageSize: { value: 'pixels', doc: 'side of the images, such as 96; smaller is faster (default: set by the model)', parse: parseCount },
 } as const

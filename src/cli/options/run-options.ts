@@ -155,7 +155,7 @@ const reading = {
   },
   text: {
     value: 'a,b',
-    doc: 'columns of free text, in addition to the detected ones; a pretrained model reads only this column',
+    doc: 'columns of free text, in addition to the detected ones; a pretrained model reads only this column, or these two',
     parse: parseCells,
     repeatable: true,
   },
@@ -265,6 +265,15 @@ const training = ofTrain({
   costs: { value: 'name', takes: 'fixed or measured', parse: parseOneOf(['fixed', 'measured'] as const) },
 })
 
+/** Only `tutti run` accepts the task `text`. Readers never get it, so `RunSettings` lacks it; test for it with {@link isTextTask}. */
+const taskOfRun = {
+  value: 'classes|values|text',
+  doc: 'type of the target; with text, the model learns to write it (default: values if it has many different numbers)',
+  parse: parseOneOf(['classes', 'values', 'text']),
+}
+
+export const isTextTask = ({ task }: { readonly task?: string | undefined }): boolean => task === 'text'
+
 /** The settings of `tutti run`. */
 export type RunSettings = ValuesOf<typeof rows & typeof fineTuning & typeof reading & typeof spreading & typeof budget & typeof training>
 
@@ -308,7 +317,7 @@ export function refuseForListed(where: string, settings: Settings, options = rea
 
 /** Options of `tutti run`. */
 export const runOptions: readonly RunOption[] = [
-  ...tableOf('What to run:', rows),
+  ...tableOf('What to run:', { ...rows, task: taskOfRun }),
   ...tableOf('Fine-tuning:', fineTuning),
   ...readingOptions,
   ...tableOf('Workers and fabric:', spreading),

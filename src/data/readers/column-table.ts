@@ -25,6 +25,7 @@ import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
 import { plainColumns } from './table-dataset.ts'
 import type { TablePlan } from './splits/table-plan.ts'
+import { isMessages } from '../conversation.ts'
 
 /** Consecutive rows of a format with typed values, stored by column. */
 export interface ColumnBlock {
@@ -259,6 +260,7 @@ export class ColumnReader {
 function textOf(value: unknown, order?: DateOrder): string | undefined {
   if (typeof value === 'string') return value.trim().normalize('NFC')
   if (typeof value === 'number') return Number.isNaN(value) ? undefined : order ? textOfDays(value, order === 'time') : String(value)
+  if (isMessages(value)) return written(value)
   return typeof value === 'boolean' || typeof value === 'bigint' ? String(value) : undefined
 }
 

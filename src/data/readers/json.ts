@@ -20,6 +20,7 @@ import { type TableOptions, tableOptions } from './table-options.ts'
 import { textLines } from './text-lines.ts'
 import { pieceOf } from './splits/file-split.ts'
 import { openPiece } from './splits/text-piece.ts'
+import { isConversation } from '../conversation.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 /**
@@ -233,7 +234,7 @@ export async function startsWithRecord(path: string): Promise<boolean> {
       typeof record === 'object' &&
       record !== null &&
       !Array.isArray(record) &&
-      (!!second || !Object.values(record).every(Object.isExtensible))
+      (!!second || (isConversation(record) && /\.(jsonl|ndjson)\b/i.test(path)) || !Object.values(record).every(Object.isExtensible))
     )
   } catch {
     return false

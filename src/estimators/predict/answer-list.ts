@@ -44,7 +44,7 @@ function blockRowsOf({ inputs, task }: Answerer): number {
 /** A row has the bytes of an image, or their base64. It is never the name of a file, because it may come from another machine. */
 async function imageOf(given: unknown, row: number, resize: ImageResize, notes: RowNotes): Promise<Block> {
   const { resizedPixels } = await import('../../data/readers/image-file.ts')
-  const base64 = (): string => readTexts('image', [given], notes).values[0].replace(/^data:[^,]{0,99},/, '')
+  const base64 = (): string => readTexts({ column: 'image' }, [given], notes).values[0].replace(/^data:[^,]{0,99},/, '')
   const { data } = await resizedPixels(`row ${row}`, resize, given instanceof Buffer ? given : Buffer.from(base64(), 'base64'))
   return { rows: 1, values: Float32Array.from(data, (byte) => byte / 255) }
 }

@@ -38,7 +38,11 @@ export async function* fileBlocks(file: string, model: Answerer, reading: FileRe
   if (inputs.kind === 'images') return yield* imageBlocks(file, inputs.resize, batchSize ?? imageBlockRows, plain, onGuess)
   if (inputs.kind === 'texts') {
     const blockRows = task === 'texts' ? (batchSize ?? promptRows) : Math.max(textRows, batchSize ?? 0)
-    return yield* textBlocks(file, { ...reading, trainedOn: inputs.column, blockRows, note: (line) => onGuess?.(line), notes }, plain)
+    return yield* textBlocks(
+      file,
+      { ...reading, ...inputs, trainedOn: inputs.column, blockRows, note: (line) => onGuess?.(line), notes },
+      plain,
+    )
   }
   if (inputs.kind !== 'columns' && inputs.kind !== 'numbers')
     throw new ConfigError(`predict: ${model.name} cannot read a file in blocks — expected a model of single rows with one input`)

@@ -15,6 +15,8 @@ export type Opened = Loaded & AsyncDisposable & { readonly answerer: Answerer; r
 export interface AnswererOptions {
   /** For a model that classifies or embeds texts: the number of tokens that it reads. */
   readonly maxTokens?: number | undefined
+  /** For a model of texts: the two columns that it reads together. */
+  readonly textPair?: readonly [string, string] | undefined
   readonly onNote?: ((text: string) => void) | undefined
 }
 
@@ -32,12 +34,14 @@ const opened = (loaded: Loaded, own = loaded.model[answerer]()): Opened => ({
 })
 
 /** Several inputs become consecutive columns, as in training. @throws {ConfigError} if only a script can give rows to the network */
-export async function openNetwork(given: TrainedModel, { maxTokens, onNote }: AnswererOptions): Promise<Opened> {
+export async function openNetwork(given: TrainedModel, { maxTokens, textPair, onNote }: AnswererOptions): Promise<Opened> {
   const whole = Object.keys(given.model.inputs).length > 1 && !given.table.text ? await withOneInput(given) : given
   const { name, inputs, task } = whole[answerer]()
   if (inputs.kind === 'other')
     throw new ConfigError(`predict: ${name} has several inputs — expected one that gets the rows, got ${inputs.names.join(', ')}`)
-  const model = inputs.kind === 'texts' && task !== 'texts' && maxTokens !== undefined ? await shortened(whole, maxTokens) : whole
+  const short = inputs.kind === 'texts' && task !== 'texts' && maxTokens !== undefined ? await shortened(whole, maxTokens) : whole
+  const model =
+    inputs.kind === 'texts' && textPair ? (await import('../../nn/inference/with-two-texts.ts')).withTwoTexts(short, textPair) : short
   const { policy } = model.table
   if (policy?.answersActions || policy?.environment.bounds)
     return opened({ kind: 'network', model }, policyAnswerer(model[answerer](), policy.environment))

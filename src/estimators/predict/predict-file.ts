@@ -59,17 +59,18 @@ export async function predictFile(
   const { keep, probabilityOf, text, onNote, signal, ...spread } = options
   throwIfAborted(signal)
   const [{ RowJob }, { openSink, writeAnswers }] = await Promise.all([import('./jobs/row-job.ts'), import('./jobs/write-answers.ts')])
-  await using opened = isPretrained(model)
-    ? await openNetwork(await loadPretrained(model, present({ signal })), {})
-    : await openAnswerer('predictFile', findModelToUse('predictFile', model))
-  requireFit(opened, options)
   using copy = remoteKind(input) && (await copyOf(input, signal))
   const path = copy?.path ?? input
+  const textPair = await (await import('./text-blocks.ts')).textPairOf({ text }, path)
+  await using opened = isPretrained(model)
+    ? await openNetwork(await loadPretrained(model, present({ signal })), { textPair })
+    : await openAnswerer('predictFile', findModelToUse('predictFile', model), { textPair })
+  requireFit(opened, options)
   requireFreeOutput(output, [opened.file ?? model, ...(partFiles(path) ?? [path])])
   const notes: string[] = []
   const note = (line: string): void => void notes.push(line)
   // The batches have the size of the command, so that the last digits agree.
-  const network = opened.kind === 'network' && opened.model.origin ? {} : { batchSize: 256 }
+  const network = opened.kind === 'network' && (opened.model.origin || opened.model.table.text) ? {} : { batchSize: 256 }
   await using sink = await openSink(output, [path], { note })
   await using job = new RowJob(opened, { spread: present(spread), asked: { network }, signal, onGuess: note })
   await writeAnswers(job, [path], { ...network, probabilityOf, text, ...(keep === 'all' ? { keepAll: true } : { keep }) }, sink)

@@ -13,15 +13,18 @@ import { isTextFile, linesOf } from '../../data/files/text-file.ts'
 import { columnNames, type KeptRow, keptRows } from './kept-columns.ts'
 import { optionsFor, type RowOptions } from './row-blocks.ts'
 import { type FileBlock, type FileReading, rowOptions } from './file-reading.ts'
-import type { ValueBlock } from '../../nn/inference/answerer.ts'
-import { readTexts } from '../../nn/inference/read-rows.ts'
+import type { TextInputs, ValueBlock } from '../../nn/inference/answerer.ts'
+import { inWhole, readTexts } from '../../nn/inference/read-rows.ts'
 import { hasRecords, mapRecords } from './record-blocks.ts'
 import { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
+import { cellRecords } from '../../data/tables/cell-records.ts'
+import { textOf } from '../../data/tables/columns.ts'
+import { promptColumns } from '../../data/text-column.ts'
 
 /** How the texts of a file are found and grouped. */
-export interface TextReading extends FileReading {
+export interface TextReading extends FileReading, Omit<TextInputs, 'kind' | 'column'> {
   /** The column that the model was trained on. */
   readonly trainedOn: string | undefined
   readonly blockRows: number
@@ -81,11 +84,30 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
   const { names, options } = await openTable(path, reading)
   const nameOf = (flag: string, column: string): string => names[columnIndex(flag, column, names.length, names)]!
   const keptNames = keep?.map((column) => nameOf('--keep', column)) ?? []
-  const name = text === undefined ? usualColumn(path, names, reading.trainedOn) : nameOf('--text', text)
+  if (reading.secondColumn !== undefined && text !== undefined && !text.includes(','))
+    throw new ConfigError(faultText('--text: the model reads two texts', 'two columns', text, 'separate their names with a comma'))
+  const asked = reading.secondColumn === undefined ? [text] : [reading.trainedOn, reading.secondColumn]
+  const [name, secondColumn] = asked.map((column) => (column === undefined ? usualColumn(path, names, reading) : nameOf('--text', column)))
+  const inputs = { ...reading, column: name, secondColumn }
   if (await hasRecords(path))
     return async function* (context, notes = new RowNotes()) {
-      for await (const { values } of mapRecords(path, windowRows, context, (records) => readTexts(name, records, notes, true)))
+      for await (const { values } of mapRecords(path, windowRows, context, (records) =>
+        readTexts(inputs, records, notes, !reading.isExact || text !== undefined),
+      ))
         for (const each of values) yield { text: each }
+    }
+  if (secondColumn !== undefined || reading.isExact || (reading.isPrompt && name === 'messages'))
+    return async function* (context, notes = new RowNotes()) {
+      let row = 0
+      for await (const record of cellRecords(path, options, context)) {
+        const kept = Object.fromEntries(keptNames.map((each) => [each, textOf(record[each])]))
+        try {
+          yield { text: readTexts(inputs, [record], notes, true).values[0], kept }
+        } catch (error) {
+          throw inWhole(error, row, path)
+        }
+        row++
+      }
     }
   const read = [...new Set([name, ...keptNames])].map((each) => (options.header === false ? String(names.indexOf(each)) : each))
   return async function* (context) {
@@ -104,7 +126,10 @@ async function hasTabs(path: string): Promise<boolean> {
 const windowRows = 2 ** 16
 
 /** The names of the columns, and the options with which every pass finds the same ones. */
-export async function openTable(path: string, reading: TextReading): Promise<{ names: readonly string[]; options: RowOptions }> {
+export async function openTable(
+  path: string,
+  reading: Omit<TextReading, 'blockRows'>,
+): Promise<{ names: readonly string[]; options: RowOptions }> {
   if (!(await isSeparatedText(path))) {
     const { id, options } = await findReader(path)
     if ('ignore' in options) return { names: await columnNames(path, rowOptions(reading)), options: rowOptions(reading) }
@@ -115,7 +140,9 @@ export async function openTable(path: string, reading: TextReading): Promise<{ n
   const line = start.split(/\r\n?|\n/)[(reading.headerRow ?? 1) - 1] ?? ''
   // Under a header with one name, commas and spaces belong to the texts. Detection could take them for delimiters.
   const isSingle = !/[,;\t|]/.test(line.replaceAll(/"[^"]*"/g, '')) && reading.delimiter === undefined
-  const isNamed = isSingle || (reading.text !== undefined && !/^(-?\d+|first|last)$/.test(reading.text))
+  const expected = reading.isPrompt ? promptColumns(reading.trainedOn) : [reading.secondColumn]
+  const hasExpected = line.split(/[,;\t|"]/).some((field) => /\D/.test(field) && expected.includes(field))
+  const isNamed = isSingle || hasExpected || (reading.text !== undefined && !/^(-?\d+(,\d+)?|first|last)$/.test(reading.text))
   const given = { ...(isSingle && { delimiter: '\t' }), ...(isNamed && { header: true }), ...rowOptions(reading), target: 'none' }
   const columns = await csvColumns(path, given)
   const header = columns.some(({ name }) => name !== undefined)
@@ -127,13 +154,22 @@ export async function openTable(path: string, reading: TextReading): Promise<{ n
   return { names, options: { ...given, header } }
 }
 
-function usualColumn(path: string, names: readonly string[], trainedOn: string | undefined): string {
+function usualColumn(path: string, names: readonly string[], { trainedOn, isPrompt }: TextReading): string {
   const columns = names.map((name) => ({ name }))
   const called = (name: string): string | undefined => names[columnPlaces(columns, [{ name }])[0]]
-  const found = names.length === 1 ? names[0] : (called(trainedOn ?? 'text') ?? called('text'))
+  const usual = isPrompt ? promptColumns(trainedOn) : [trainedOn ?? 'text', 'text']
+  const found = names.length === 1 ? names[0] : usual.map(called).find((name) => name !== undefined)
   if (found !== undefined) return found
   const expected = trainedOn === undefined ? 'one column' : `the column ${trainedOn}, as in training`
   throw new ConfigError(
     faultText(`predict: cannot tell where the texts of ${basename(path)} are`, expected, listed(names), 'name it with --text'),
   )
+}
+
+/** The two columns that `text` names, as in `query,passage`. Undefined for one column, whose name in `path` may contain a comma. */
+export async function textPairOf(reading: FileReading, path: string | undefined): Promise<readonly [string, string] | undefined> {
+  const [first, second, ...more] = reading.text?.split(/ *, */) ?? []
+  if (!first || !second || more.length > 0) return undefined
+  const table = path === undefined ? undefined : await openTable(path, { ...reading, trainedOn: undefined, note() {} })
+  return table?.names.includes(reading.text!) ? undefined : [first, second]
 }

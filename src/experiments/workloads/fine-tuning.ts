@@ -12,8 +12,9 @@ import { automatic, type TrainSpec } from '../../run/options/spec.ts'
 import { findSystem } from '../../systems/index.ts'
 import { chooseObjective, wasMadeFor } from './choose-objective.ts'
 import { ownDefaults } from './own-defaults.ts'
-import { requireTarget, withTestShare } from './table-workload.ts'
+import { requireTarget, withTestPairs, withTestShare } from './table-workload.ts'
 import { defaultSystems, type OwnWorkload, type WorkloadOptions } from './workload.ts'
+import { learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
 
 /** Options of `runWorkload` for a model that is already trained. */
 export interface FineTuning extends WorkloadOptions {
@@ -23,20 +24,24 @@ export interface FineTuning extends WorkloadOptions {
   readonly freeze?: readonly string[]
 }
 
-/** Without a target, a language model learns to continue the texts. @param id - The name in the record */
+/**
+ * A language model learns the answers of the rows, unless `findsNoAnswers` is set. Without them and a target, it learns to continue the texts.
+ * @param id - The name in the record
+ */
 export function fineTuningWorkload(
   rows: Dataset,
   given: TrainedModel,
   id: string,
-  options: FineTuning,
+  options: FineTuning & { readonly findsNoAnswers?: boolean },
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { seed = 1, adapt, freeze = [], until, train, system = automatic } = options
   // The steps of a system with roles are rounds, so the learning rate stays constant.
   const hasRounds = system !== automatic && findSystem(system).kind === 'roles'
-  const continuesTexts = rows.target === undefined && predictsTokens(given.model)
+  const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows)
+  const continuesTexts = hasAnswers || (rows.target === undefined && predictsTokens(given.model))
   const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : undefined))
   if (!continuesTexts && objective.loss !== 'model') requireTarget(rows)
-  const data = withTestShare(rows, seed)
+  const data = hasAnswers ? withTestPairs(rows, ownDefaults.fineTuning.testPairs, seed) : withTestShare(rows, seed)
   const headed =
     continuesTexts || wasMadeFor(given, data, objective.loss, train?.loss !== undefined)
       ? given

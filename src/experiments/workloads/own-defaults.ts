@@ -52,6 +52,25 @@ export const ownDefaults = {
     rounds: { epochs: 5, epochsOfClient: 1 },
     /** Scoring a large model takes long, so a run has few evaluations. */
     evaluations: 3,
+    /** The most prompts and answers that are held out. */
+    testPairs: 200,
+  },
+  /** The model for pairs of texts, and its training with Adam. `benchmarks/tables` compares it with the built-in workload. */
+  translator: {
+    name: 'transformer-seq2seq',
+    layers: 2,
+    /** The most tokens of each language. */
+    vocabulary: 4000,
+    /** The model is long enough for this share of the texts, up to `mostTokens`. */
+    wholeShare: 0.998,
+    mostTokens: 256,
+    learningRate: 0.002,
+    warmupSteps: 150,
+    batchRows: 32,
+    steps: 1500,
+    epochs: { least: 6, most: 100 },
+    /** The most rows that are held out. */
+    testRows: 1000,
   },
 } as const
 

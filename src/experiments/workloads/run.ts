@@ -87,14 +87,17 @@ export async function runWorkload(
   const { config, summary } = record
   // A finished run with nothing left to do keeps its record. Any other run has a new id.
   if (config.id === earlier?.id) return record
+  // The score of a listed workload needs its own dataset.
+  const isScorable = 'data' in workload ? listedData.has(dataset) : dataset.test !== undefined
   let scored: Partial<RunSummary> = {}
   if (workload.kind === 'statistic' && summary.status === 'done') {
     const { scoreRun } = await import('./score-run.ts')
     const learned = { system: findSystem(systemOf(workload, options)), options: config.systemOptions, state, data: dataset }
     scored = await scoreRun(workload, { ...learned, finalMetric: summary.finalMetric, hasOtherData: !listedData.has(dataset) })
-  } else if (workload.kind === 'deep' && workload.scoreModel && summary.status === 'done' && listedData.has(dataset)) {
+  } else if (workload.kind === 'deep' && workload.scoreModel && summary.status === 'done' && isScorable) {
     const values = Object.fromEntries(Object.entries(state).map(([name, tensor]) => [name, tensor.values as Float32Array]))
-    const model = new TrainedModel((workload as DeepWorkload).model(dataset), values)
+    const given = workload.model(dataset) as Model | TrainedModel
+    const model = given instanceof TrainedModel ? new TrainedModel(given.model, values, given.table) : new TrainedModel(given, values)
     const { partition } = { ...workload.recipe, ...options.train }
     const finished = { ...run, epochs: summary.epochs, out: options.out, config, data: dataset, partition }
     scored = await workload.scoreModel(model, dataset.test!, finished)

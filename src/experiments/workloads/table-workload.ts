@@ -65,9 +65,10 @@ export function tableWorkload(rows: Dataset, options: TableOptions): { readonly 
 export function requireTarget(rows: Dataset): void {
   if (rows.target === undefined)
     throw new ConfigError(`run: ${rows.name} has no target — expected a column to predict (choose one with --target)`)
+  const forTexts = rows.classes?.some((name) => / .* /.test(name)) ? ', or learn to write it with --task text' : ''
   if (rows.classes && rows.rows >= fewRows && rows.classes.length > rows.rows / 2)
     throw new ConfigError(
-      `run: the target of ${rows.name} looks like an ID — expected classes that repeat, got ${rows.classes.length} in ${rows.rows} rows (choose another column with --target)`,
+      `run: the target of ${rows.name} looks like an ID — expected classes that repeat, got ${rows.classes.length} in ${rows.rows} rows (choose another column with --target${forTexts})`,
     )
   if (rows.classes?.length === 1)
     warn(
@@ -79,6 +80,11 @@ export function requireTarget(rows: Dataset): void {
 export function withTestShare(rows: Dataset, seed: number): Dataset {
   const stratify = rows.classes !== undefined && rows.target?.shape.length === 1
   return rows.test || rows.rows < 5 ? rows : split(rows, { test: ownDefaults.testShare, stratify, seed })[0]
+}
+
+/** Like {@link withTestShare}, for prompts and answers. Each has many tokens, so at most `most` rows give a stable score. */
+export function withTestPairs(rows: Dataset, most: number, seed: number): Dataset {
+  return rows.test || rows.rows < 5 ? rows : split(rows, { test: Math.min(most, Math.round(ownDefaults.testShare * rows.rows)), seed })[0]
 }
 
 /** Undefined for the default network. */

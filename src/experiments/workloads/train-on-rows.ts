@@ -11,10 +11,12 @@ import { defaultModelFor, imageModel, isModelName, ownDefaults, plainModel, work
 import { trainSpec } from './run.ts'
 import { tableWorkload } from './table-workload.ts'
 import { findSystem } from '../../systems/index.ts'
+import { resumesUnsplitPreparation } from '../../run/launch/same-rows.ts'
+import { pairColumns, translatorWorkload } from './translator.ts'
 
 /** Options of `runWorkload` for your own dataset. */
 export interface RowsOptions extends FineTuning {
-  /** A model as for `train`, or `mlp:64,32`, `cnn` or `mlp-bins` (default). A trained model is fine-tuned. */
+  /** A model as for `train`, or `mlp:64,32`, `cnn`, `transformer-seq2seq` or `mlp-bins` (default). A trained model is fine-tuned. */
   readonly model?: string | TrainSpec['model']
 }
 
@@ -22,7 +24,7 @@ const patterns = { expected: "a list of patterns, such as ['body']", fits: Array
 
 /**
  * Trains a network on the user's dataset, with the recipes of `tutti run --data`.
- * @returns the run, and its training rows unless it fine-tuned a model
+ * @returns the run, and its training rows unless it fine-tuned a model or trained a translator
  */
 export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: RunOptions = {}): Promise<[TrainRun, Dataset?]> {
   using _warnings = warningScope()
@@ -31,7 +33,8 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const system = named === automatic ? undefined : findSystem(named)
   const model = chosen ?? defaultModelFor(system, others.train?.optimizer?.kind)
   const isTrained = model instanceof TrainedModel
-  if (typeof model === 'string' && !isModelName(model)) {
+  const isTranslator = model === ownDefaults.translator.name
+  if (typeof model === 'string' && !isModelName(model) && !isTranslator) {
     const expected = `a model, ${plainModel}, ${ownDefaults.network.name} or ${imageModel}`
     throw new ConfigError(`runWorkload: unknown model '${model}' — expected ${expected} (load a trained model first, and pass that)`)
   }
@@ -42,9 +45,13 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const rows = most < all.rows ? take(all, most) : all
   const name = typeof model === 'string' ? model : isTrained ? (model.origin?.name ?? model.model.name) : model.name || 'model'
   const id = run.workload ?? workloadName(name, all.name)
-  const { workload, data } = isTrained
-    ? fineTuningWorkload(rows, model, id, options)
-    : tableWorkload(rows, { id, model, seed, system, loss: others.train?.loss })
+  // A run of tutti 0.4.0 or older knew only running text.
+  const findsNoAnswers = resumesUnsplitPreparation(others.resume)
+  const { workload, data } = isTranslator
+    ? translatorWorkload(rows, pairColumns(rows), id, others)
+    : isTrained
+      ? fineTuningWorkload(rows, model, id, { ...options, findsNoAnswers })
+      : tableWorkload(rows, { id, model, seed, system, loss: others.train?.loss })
   const trained = await train(trainSpec(workload, others, data), { ...run, workload: id })
-  return isTrained ? [trained] : [trained, data]
+  return isTrained || isTranslator ? [trained] : [trained, data]
 }

@@ -44,6 +44,12 @@ export interface TextInputs {
   readonly kind: 'texts'
   /** The column that had the texts in training. */
   readonly column: string | undefined
+  /** Set if the model reads two texts together. A block then has the JSON of each pair. */
+  readonly secondColumn?: string | undefined
+  /** Whether a text is a prompt, and may thus be a conversation (default: false). */
+  readonly isPrompt?: boolean
+  /** Whether the cells of a table keep the spaces around them, as the prompts of training did (default: false). */
+  readonly isExact?: boolean | undefined
 }
 
 export interface ImageInputs {

@@ -3,15 +3,23 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { warn } from '../../base/warn.ts'
-import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
+import type { PretrainedOptions as FileOptions } from '../pretrained/read-pretrained.ts'
 import { TrainedModel } from './trained-model.ts'
 
-export type { PretrainedOptions }
+/** Options of {@link loadPretrained}. */
+export interface PretrainedOptions extends FileOptions {
+  /** The two columns that a reranker reads together, such as `['query', 'passage']` (default: the model reads one text). */
+  readonly textPair?: readonly [string, string]
+}
 
 /** The validation rule of each of the {@link PretrainedOptions}. */
 export const pretrainedOptions = {
   maxTokens: kinds.count,
   textColumn: kinds.text,
+  textPair: {
+    expected: 'the names of two columns',
+    fits: (names: unknown) => Array.isArray(names) && names.length === 2 && names.every(kinds.text.fits),
+  },
   imageSize: kinds.count,
   offline: kinds.flag,
   signal: kinds.signal,
@@ -37,8 +45,11 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   const { model, values, table, warning } = await withListeners(options, (watched) => readPretrained(from, watched))
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
   if (warning !== undefined) warn(warning)
-  const { maxTokens, textColumn: column } = options
+  const { maxTokens, textColumn: column, textPair } = options
   if (!table.text && (maxTokens ?? column) !== undefined)
     throw new ConfigError(`loadPretrained: ${model.name} reads no texts — expected neither maxTokens nor textColumn (leave them out)`)
+  if (textPair && (!table.text || column !== undefined))
+    throw new ConfigError('loadPretrained: textPair does not apply — expected a model of texts, and no textColumn (leave it out)')
+  if (textPair) return (await import('./with-two-texts.ts')).withTwoTexts(new TrainedModel(model, values, table), textPair)
   return new TrainedModel(model, values, table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table)
 }

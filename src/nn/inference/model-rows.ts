@@ -14,7 +14,7 @@ import type { InputRows, Predictions, RowForm } from '../predictor.ts'
 import { labelProbabilities, probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../scores.ts'
 import { predictsTokens, stepsOf } from '../shorten.ts'
 import { imageBatches, imageBatchSize } from '../pretrained/image-rows.ts'
-import { areTokens, paddedRows, textsOf, tokensOf } from '../pretrained/text-rows.ts'
+import { areTokens, inputTexts, paddedRows, tokensOf } from '../pretrained/text-rows.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { alignColumns, alignedValues } from '../../data/preprocessing/align-columns.ts'
 import { checkedRows } from '../../data/preprocessing/read-columns.ts'
@@ -59,8 +59,7 @@ export function rowForm(model: Model, { classes, labels, columns, preparation, s
     ...(text && !predictsTokens(model) && { padding: text.padding }),
     ...(image && { batchSize: imageBatchSize, batches: (rows, batchSize) => imageBatches(rows, image, batchSize) }),
     read(rows) {
-      if (text && !areTokens(rows))
-        return paddedRows(tokensOf(textsOf(rows, text.column).texts, text, stepsOf(model)), stepsOf(model), text.padding)
+      if (text && !areTokens(rows)) return paddedRows(tokensOf(inputTexts(rows, text), text, stepsOf(model)), stepsOf(model), text.padding)
       const elements = elementsOf(rows)
       // Preprocessing handles missing values itself.
       if (!preparation) refuseMissing(model, elements, columnNames)

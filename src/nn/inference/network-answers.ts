@@ -50,7 +50,10 @@ export function networkAnswerer(
 }
 
 function networkInputs({ model, table }: Network): Inputs {
-  if (table.text) return { kind: 'texts', column: table.text.column }
+  if (table.text) {
+    const { column, secondColumn, answers } = table.text
+    return { kind: 'texts', column, secondColumn, ...(generates({ model, table }) && { isPrompt: true, isExact: answers }) }
+  }
   if (table.image) return { kind: 'images', resize: table.image }
   const names = Object.keys(model.inputs)
   if (names.length !== 1 || table.preparation?.takesBlocks === false) return { kind: 'other', names }

@@ -6,6 +6,7 @@ import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { type Answerer, answerBlock, answerer, type Block, type Inputs, notesFor } from './answerer.ts'
 import { type Prediction, type PredictOptions, predictionsOf, type RowsToPredict } from './prediction.ts'
 import { isNumberList, readRows } from './read-rows.ts'
+import { isConversation } from '../../data/conversation.ts'
 
 /** Implements `predictRows` for every model. @param known - The options that the model accepts in addition to `signal` and `onNote` */
 export async function predictRowsOf(
@@ -21,7 +22,7 @@ export async function predictRowsOf(
   throwIfAborted(options.signal)
   const model = owner[answerer]()
   const isSeries = model.inputs.kind === 'series'
-  const list = listOfRows(rows) as readonly unknown[]
+  const list = (model.task === 'texts' && isConversation(rows) ? [rows] : listOfRows(rows)) as readonly unknown[]
   const count = isDataset(list) ? list.rows : list.length
   if (count === 0 && !isSeries) return []
   const notes = notesFor(model)

@@ -10,9 +10,11 @@ import { readColumns } from '../../data/preprocessing/read-columns.ts'
 import { meaningOf } from '../../data/preprocessing/table.ts'
 import { missingWords } from '../../data/readers/table-columns.ts'
 import { requireNumbers } from '../../data/require-numbers.ts'
-import { textColumnOf } from '../../data/text-column.ts'
+import { promptColumns, textColumnOf } from '../../data/text-column.ts'
 import type { Block, ColumnInputs, NumberInputs, SeriesInputs, TextInputs, ValueBlock } from './answerer.ts'
 import { basename } from 'node:path'
+import { isMessages, promptText } from '../../data/conversation.ts'
+import { pairText } from '../pretrained/text-rows.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -28,7 +30,7 @@ export function readRows(
   notes: ReadingNotes,
   formats?: CellFormats,
 ): Block {
-  if (inputs.kind === 'texts') return readTexts(inputs.column, rows, notes)
+  if (inputs.kind === 'texts') return readTexts(inputs, rows, notes)
   if (inputs.kind === 'series') return rows.length > 0 ? inputs.datasetOf(rows, notes, formats) : { rows: 0, values: [] }
   if (inputs.kind === 'numbers' || (inputs.takesCodes && rows.every((row) => isNumberList(numbersOf(row, inputs.name)))))
     return readNumbers(inputs, rows)
@@ -92,18 +94,20 @@ function numberOfCell(cell: unknown): unknown {
  * @param isChosen - Read no other column, even if the rows lack this one
  */
 export function readTexts(
-  column: string | undefined,
+  { column, secondColumn, isPrompt }: Omit<TextInputs, 'kind'>,
   rows: readonly unknown[],
   notes: ReadingNotes,
   isChosen = false,
 ): ValueBlock<readonly string[]> {
-  const wanted = [{ name: column ?? 'text' }]
-  if (!isChosen && wanted[0]!.name.toLowerCase() !== 'text') wanted.push({ name: 'text' })
+  if (secondColumn !== undefined)
+    return { rows: rows.length, values: rows.map((each, row) => pairText(each, [column!, secondColumn], row)) }
+  const others = isChosen ? [] : isPrompt ? promptColumns(undefined) : ['text']
+  const wanted = [column ?? 'text', ...others.filter((name) => name !== (column ?? 'text').toLowerCase())].map((name) => ({ name }))
   const keyIn = (row: object): string | undefined => {
     const keys = Object.keys(row).map((name) => ({ name }))
     return keys[columnPlaces(keys, wanted).find((place) => place >= 0) ?? -1]?.name
   }
-  const objects = rows.filter((row) => typeof row === 'object' && row !== null)
+  const objects = rows.filter((row) => typeof row === 'object' && row !== null).filter((row) => !isPrompt || !isMessages(row))
   const other = isChosen || objects.length === 0 || objects.some(keyIn) ? undefined : textColumnOf(objects, column)
   const cellOf = (row: object): unknown => {
     const key = other ?? keyIn(row)
@@ -112,7 +116,10 @@ export function readTexts(
   }
   notes.checked(rows.length)
   const values = rows.map((given, row) => {
+    if (isPrompt && isMessages(given)) return promptText(given, undefined, undefined, row)
     const cell = (typeof given === 'object' && given !== null ? cellOf(given) : given) ?? ''
+    if (isPrompt && isRecord(given) && (typeof cell === 'string' || Array.isArray(cell)))
+      return promptText(cell, keyIn(given), given['tools'], row)
     if (typeof cell !== 'object' && typeof cell !== 'function') return String(cell)
     const got = `${shown(cell)} in row ${row}`
     throw new DataError(faultText('predict: the texts cannot be read', 'a text', got, 'give one text for each row'), { row })

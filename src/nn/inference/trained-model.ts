@@ -17,7 +17,7 @@ import { kinds, requireKind, requireOptions, shown } from '../../base/option-che
 import { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
 import type { TableRows } from '../../data/preprocessing/table.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
-import { areTokens, textsOf } from '../pretrained/text-rows.ts'
+import { areTokens } from '../pretrained/text-rows.ts'
 import { smallBatchFor } from './few-rows.ts'
 import { generates } from './generation/generates.ts'
 import { type GenerationOptions, generationOptions } from './generation/generation-options.ts'
@@ -105,9 +105,7 @@ export class TrainedModel implements AsyncDisposable {
   }
 
   async #generate(rows: unknown, options: PredictorOptions & GenerationOptions): Promise<Predictions> {
-    const text = this.table.text!
-    const { texts } = textsOf(rows, text.column)
-    return (await import('./generation/generate.ts')).generate(this, text, texts, options)
+    return (await import('./generation/generate.ts')).generate(this, rows, options)
   }
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */

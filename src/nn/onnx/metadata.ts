@@ -64,6 +64,27 @@ export interface TextJSON {
   readonly isLegacy?: boolean
   /** The column that had the texts in training. */
   readonly column?: string
+  /** Set if the model reads two texts together: the column of the second. */
+  readonly secondColumn?: string
+  /** The column that had the answers in training, unless they were part of conversations. */
+  readonly answerColumn?: string
+  /** Whether a plain text is a prompt to answer, instead of a text to continue. With `chat`, it becomes a message of the user. */
+  readonly answers?: boolean
+  readonly chat?: ChatJSON
+  /** Set if an encoder reads the prompt. `start` is the first token of the decoder, and `tokenizer` that of the prompt if it differs. */
+  readonly source?: { readonly start: number; readonly tokenizer?: string }
+  /** Whether the model generates without a key-value cache. */
+  readonly isUncached?: boolean
+}
+
+/** A chat template of Hugging Face. */
+export interface ChatJSON {
+  /** The template, in Jinja. */
+  readonly template: string
+  /** Its variables for the special tokens, such as `bos_token`. */
+  readonly tokens: Readonly<Record<string, string>>
+  /** Whether tutti has supplied it, because the model had none. */
+  readonly isPlain?: boolean
 }
 
 /** A description of a policy, as plain data. */

@@ -12,12 +12,13 @@ import { decodeFile, readBeside } from './onnx-file/decode-file.ts'
 import { progression } from '../onnx/fold.ts'
 import { importForeign } from '../onnx/foreign.ts'
 import { known } from '../onnx/operand.ts'
-import { type FileGraph, type FileNode, readGraph } from '../onnx/proto.ts'
+import { type FileGraph, readGraph } from '../onnx/proto.ts'
 import { Trace } from '../trace.ts'
 import type { Built, Source } from './architectures/architecture.ts'
 import { type Pooling, readEmbedding, readPromptAndWidth } from './architectures/pooling.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 import { maxTokensOf, readEncoderTokenizer } from './read-tokenizer.ts'
+import { int64, onnxLanguageModel, tokenNode, writesText } from './onnx-language-model.ts'
 
 /** The places of the ONNX file in a model's folder, in the order in which they are tried. */
 const onnxFiles = ['onnx/model.onnx', 'model.onnx']
@@ -31,7 +32,7 @@ const textInputs = ['input_ids', 'attention_mask', 'token_type_ids', 'position_i
 /** The values of `model_type` whose positions begin after the padding token. */
 const likeRoberta = /roberta|camembert|mpnet|longformer|data2vec-text|^(esm|xmod|ibert|luke)$/
 
-/** @returns undefined if the model has no ONNX file @throws {DataError} if the file is not a text encoder or classifier that tutti can import */
+/** @returns undefined if the model has no ONNX file @throws {DataError} if the file is not a model of texts that tutti can import */
 export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built | undefined> {
   const { name, config, folder } = source
   const file = await findFile(folder)
@@ -45,6 +46,7 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
     const fix = 'use it with tutti predict, tutti run --model or load'
     throw new DataError(faultText(`${where} cannot be used here`, 'a pretrained model', 'one that tutti has saved', fix))
   }
+  if (writesText(graph, config)) return naming(where, () => onnxLanguageModel(source, graph))
   if (inputs.some((input) => !textInputs.includes(input)) || textInputs.slice(0, 2).some((input) => !inputs.includes(input)))
     throw refuse('is not a text encoder', 'the inputs input_ids and attention_mask', inputs.slice(0, 5).join(', ').slice(0, 200))
 
@@ -129,24 +131,15 @@ async function stepsOf(source: Omit<Source, 'weights'>, { inputs }: FileGraph, u
 
 /** The graph with the input `tokens`, and with nodes that compute its old inputs. */
 function readingTokens(graph: FileGraph, steps: number, padding: number, firstPosition: number): FileGraph {
-  const node = (op: string, inputs: readonly string[], output: string, attributes: Readonly<Record<string, number>> = {}): FileNode => ({
-    op,
-    domain: '',
-    name: `/tokens/${op}`,
-    inputs,
-    outputs: [output],
-    attributes: new Map(Object.entries(attributes)),
-  })
-  const int64 = 7
   const derived = [
-    node('Identity', ['tokens'], 'input_ids'),
-    node('Equal', ['tokens', 'tokens:padding'], 'tokens:isPadding'),
-    node('Not', ['tokens:isPadding'], 'tokens:isText'),
-    node('Cast', ['tokens:isText'], 'attention_mask', { to: int64 }),
-    node('Mod', ['tokens', 'tokens:one'], 'tokens:zeros'),
+    tokenNode('Identity', ['tokens'], 'input_ids'),
+    tokenNode('Equal', ['tokens', 'tokens:padding'], 'tokens:isPadding'),
+    tokenNode('Not', ['tokens:isPadding'], 'tokens:isText'),
+    tokenNode('Cast', ['tokens:isText'], 'attention_mask', { to: int64 }),
+    tokenNode('Mod', ['tokens', 'tokens:one'], 'tokens:zeros'),
     // A single text has only the first type.
-    node('Identity', ['tokens:zeros'], 'token_type_ids'),
-    node('Add', ['tokens:zeros', 'tokens:positions'], 'position_ids'),
+    tokenNode('Identity', ['tokens:zeros'], 'token_type_ids'),
+    tokenNode('Add', ['tokens:zeros', 'tokens:positions'], 'position_ids'),
   ]
   const isInput = (name: string): boolean => graph.inputs.some((input) => input.name === name)
   const constants = {

@@ -10,22 +10,29 @@ import type { Description } from './tokenizer-library.ts'
 import {
   allAddedTokens,
   applyClassSettings,
+  applyLlamaClass,
   applySentenceSettings,
   classKeys,
   type NamedTokens,
   readNamedTokens,
 } from './tokenizer-settings.ts'
+import { readTemplate } from './chat/read-template.ts'
 
 /** These classes of transformers use `tokenizer.json` as it is. */
 const plainClasses = /^(PreTrainedTokenizer(Fast)?|TokenizersBackend)$/
 /** These classes have a `vocab.txt` like BERT, but split words with their own code. */
 const otherClasses = /^(BertJapanese|Bertweet|Phobert|RoFormer|RoCBert|Esm)Tokenizer/
 
+/** Reads the tokenizer of a language model, with its chat template. @throws {DataError} as {@link readPlainTokenizer} */
+export async function readTokenizer(source: Pick<Source, 'folder' | 'config'>, padding: number): Promise<TextJSON> {
+  return { ...(await readPlainTokenizer(source, padding)), ...(await readTemplate(source)) }
+}
+
 /**
  * Reads `tokenizer.json`, or the `vocab.txt` of an older BERT, and applies the settings of the other files.
  * @throws {DataError} if the model has neither, or they are damaged
  */
-export async function readTokenizer({ folder, config }: Pick<Source, 'folder' | 'config'>, padding: number): Promise<TextJSON> {
+async function readPlainTokenizer({ folder, config }: Pick<Source, 'folder' | 'config'>, padding: number): Promise<TextJSON> {
   const settings = await optionalSettings(folder, 'tokenizer_config.json')
   const ownClass = settings.get<string>('tokenizer_class', kinds.text, config.get('tokenizer_class', kinds.text, 'AutoTokenizer'))
   const supported = { expected: 'a class without its own code', fits: () => !otherClasses.test(ownClass) }
@@ -38,7 +45,12 @@ export async function readTokenizer({ folder, config }: Pick<Source, 'folder' | 
     const description = JSON.parse(json) as Description
     const before = withoutVocabulary(description)
     description.added_tokens = allAddedTokens(description, named)
-    if (!plainClasses.test(ownClass)) applyClassSettings(description, settings, named)
+    const type = String(config.json['model_type'])
+    // transformers ignores the class that the files of Mistral name.
+    if (!plainClasses.test(ownClass) && type !== 'mistral') {
+      applyClassSettings(description, settings, named)
+      if (type === 'llama') applyLlamaClass(description, settings, ownClass)
+    }
     await applySentenceSettings(description, folder)
     if (description.added_tokens.some((token) => token.single_word)) settings.warn('tutti does not apply single_word of added tokens')
     const side = settings.get('truncation_side', oneOf('right', 'left'), description.truncation?.direction?.toLowerCase() ?? 'right')
@@ -70,7 +82,7 @@ function requireAround(around: readonly number[], { added_tokens = [] }: Descrip
  * @throws {DataError} as {@link readTokenizer}, or if the padding token is also part of every text
  */
 export async function readEncoderTokenizer({ folder, config }: Pick<Source, 'folder' | 'config'>): Promise<TextJSON> {
-  const text = await readTokenizer({ folder, config }, 0)
+  const text = await readPlainTokenizer({ folder, config }, 0)
   const tokenizer = tokenizerOf(text)
   const padding = tokenizer.padding ?? config.get<number>('pad_token_id', kinds.wholeNumber, undefined, 'add it to config.json')
   if (!tokenizer.encode('').includes(padding)) return { ...text, padding }

@@ -1,5 +1,5 @@
 /** Finds the texts in rows of any form, and turns them into rows of tokens. */
-import { type Dataset, isDataset } from '../../data/dataset.ts'
+import { type Dataset, isDataset, type RowOrder } from '../../data/dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { cached } from '../cached.ts'
@@ -7,7 +7,9 @@ import type { TextJSON } from '../onnx/metadata.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tokenizerOf } from './tokenizer.ts'
-import { chosenColumn, sampleRows, textColumnOf } from '../../data/text-column.ts'
+import { chosenColumn, promptColumns, sampleRows, textColumnOf } from '../../data/text-column.ts'
+import { objectIn } from '../../base/files/object-in.ts'
+import { isConversation, isMessages, promptText } from '../../data/conversation.ts'
 
 /** The texts of some rows. A missing text is empty. */
 export interface Texts {
@@ -19,6 +21,7 @@ export interface Texts {
 /** Whether the rows are already numbers, or datasets of tokens. */
 export function areTokens(rows: unknown): boolean {
   if (isDataset(rows)) return rows.features.dtype === 'int32' && !rows.categories
+  if (isConversation(rows) || (Array.isArray(rows) && isMessages(rows[0]))) return false
   if (!Array.isArray(rows)) return typeof rows !== 'string' && !(kinds.object.fits(rows) && Object.values(rows as object).some(isText))
   const first: unknown = rows[0]
   return rows.length === 0 || typeof first === 'number' || ArrayBuffer.isView(first) || (Array.isArray(first) && !first.some(isText))
@@ -44,6 +47,42 @@ export function textsOf(rows: unknown, column: string | undefined): Texts {
   return { texts: rows.map((row) => cellText(cell(row, name))), column: name }
 }
 
+/** Like {@link textsOf}, for a language model. A conversation becomes its JSON. */
+export function promptsOf(given: unknown, { column }: TextJSON): readonly string[] {
+  const rows = isConversation(given) ? [given] : given
+  const usual = (names: readonly string[] = []): string | undefined => promptColumns(column).find((name) => names.includes(name))
+  const hasPrompts = (names: readonly string[] = []): boolean => names.includes('messages') || names.includes('prompt')
+  if (isDataset(rows) && hasPrompts(rows.featureNames)) return textsOf(rows, usual(rows.featureNames)).texts
+  const hasPrompt = (row: unknown): boolean => isMessages(row) || (kinds.object.fits(row) && hasPrompts(Object.keys(row as object)))
+  if (!Array.isArray(rows) || !rows.some(hasPrompt)) return textsOf(rows, column).texts
+  return rows.map((each, row) => {
+    const name = kinds.object.fits(each) ? usual(Object.keys(each)) : undefined
+    return name === undefined ? promptText(each, name, undefined, row) : promptText(each[name], name, each.tools, row)
+  })
+}
+
+/** The texts that an encoder reads. If it reads two columns, each text is the JSON of a pair. */
+export function inputTexts(rows: unknown, { column, secondColumn }: TextJSON): readonly string[] {
+  if (secondColumn === undefined) return textsOf(rows, column).texts
+  if (Array.isArray(rows)) return rows.map((each, row) => pairText(each, [column!, secondColumn], row))
+  const [first, second] = [column, secondColumn].map((name) => textsOf(rows, name)) as [Texts, Texts]
+  if (first.column !== undefined && first.column === second.column) throw noPair([column!, secondColumn], `only ${first.column}`, 0)
+  return first.texts.map((text, row) => JSON.stringify([text, second.texts[row]]))
+}
+
+/** The JSON of the two texts of a row, which is an object, a list of two texts, or that JSON already. */
+export function pairText(given: unknown, names: readonly string[], row: number): string {
+  const value = (isText(given) ? objectIn(given) : given) as Readonly<Record<string, unknown>> | undefined
+  const cells = Array.isArray(value) ? value : names.map((name) => value?.[name])
+  if (cells.length !== 2 || cells.includes(undefined)) throw noPair(names, shown(given), row)
+  return JSON.stringify(cells.map((cell) => cellText(cell, row)))
+}
+
+function noPair(names: readonly string[], got: string, row: number): DataError {
+  const fix = 'give both columns, or a list of two texts'
+  return new DataError(faultText('predict: the model reads two texts', names.join(' and '), `${got} in row ${row}`, fix), { row })
+}
+
 function cellText(cell: unknown, row?: number): string {
   if (isText(cell) || typeof cell === 'number') return String(cell)
   if (cell === undefined || cell === null) return ''
@@ -67,6 +106,7 @@ function textColumn({ columns, rows, read }: Table, at: number): string[] {
 /** The tokens of each text. Equal texts share their array. */
 export function tokensOf(texts: readonly string[], text: TextJSON, maxTokens: number): readonly (readonly number[])[] {
   const tokenizer = tokenizerOf(text)
+  if (text.secondColumn !== undefined) return texts.map((pair) => tokenizer.encodePair(JSON.parse(pair), maxTokens, text.keepsEnd))
   const known = new Map<string, readonly number[]>()
   return texts.map((each) => cached(known, each, () => tokenizer.encode((text.prompt ?? '') + each, maxTokens, text.keepsEnd)))
 }
@@ -76,4 +116,16 @@ export function paddedRows(tokens: readonly (readonly number[])[], width: number
   const rows = new Int32Array(tokens.length * width).fill(padding)
   for (const [row, own] of tokens.entries()) rows.set(own, row * width)
   return rows
+}
+
+/** Rows are sorted by length within blocks of this size. Larger blocks need less padding, and smaller ones mix the rows better. */
+const block = 2048
+
+/** The order in which training visits rows of tokens. */
+export const textOrder = ({ padding }: TextJSON): RowOrder => ({ kind: 'bucketed', block, padding })
+
+/** The settings that decide the tokens of a text, without those that a training or the generation of text adds. */
+export function tokenizerSettings(text: Partial<TextJSON> = {}): Partial<TextJSON> {
+  const keys = ['tokenizer', 'padding', 'end', 'prompt', 'keepsEnd', 'isLegacy']
+  return Object.fromEntries(Object.entries(text).filter(([key]) => keys.includes(key)))
 }

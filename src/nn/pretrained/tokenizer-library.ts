@@ -30,7 +30,7 @@ interface SplitterJSON {
 /** The fields of `tokenizer.json` that tutti reads or changes. */
 export interface Description {
   readonly model: { readonly vocab: Record<string, number> | [piece: string, score: number][]; unk_token?: string | undefined }
-  readonly pre_tokenizer?: SplitterJSON | null
+  pre_tokenizer?: SplitterJSON | null
   readonly truncation?: { readonly direction?: string } | null
   normalizer?: NormaliserJSON | null
   added_tokens?: readonly AddedToken[]
@@ -52,7 +52,12 @@ interface Splitter {
 export interface Library {
   readonly normalizer: Normaliser | null
   readonly pre_tokenizer: Splitter | null
-  encode(text: string, options: { readonly add_special_tokens: boolean }): { readonly ids: number[] }
+  readonly all_special_ids: readonly number[]
+  encode(
+    text: string,
+    options: { readonly add_special_tokens: boolean; readonly text_pair?: string; readonly return_token_type_ids?: boolean },
+  ): { readonly ids: number[]; readonly token_type_ids?: number[] }
+  id_to_token(id: number): string | undefined
   decode(ids: number[], options: { readonly skip_special_tokens: boolean; readonly clean_up_tokenization_spaces: boolean }): string
 }
 

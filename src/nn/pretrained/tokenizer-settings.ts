@@ -69,6 +69,20 @@ export function applyClassSettings(description: Description, settings: Settings,
   if (marker && addsSpace === (marker.prepend_scheme === 'never')) marker.prepend_scheme = addsSpace ? 'always' : 'never'
 }
 
+/** The classes that models of the type `llama` name have their own way to split a text, whatever `tokenizer.json` says. */
+export function applyLlamaClass(description: Description, settings: Settings, name: string): void {
+  const hasBytes = JSON.stringify(description.pre_tokenizer ?? {}).includes('"ByteLevel"')
+  if (name.startsWith('GPT2Tokenizer') && hasBytes) {
+    description.normalizer = null
+    description.pre_tokenizer = { type: 'ByteLevel', add_prefix_space: settings.flag('add_prefix_space', false), use_regex: true }
+  } else if (name.startsWith('LlamaTokenizer') && !hasBytes) {
+    // With `legacy`, the text after each special token also starts with a space.
+    const scheme = settings.flag('legacy', false) ? 'always' : 'first'
+    description.normalizer = null
+    description.pre_tokenizer = { type: 'Metaspace', prepend_scheme: settings.flag('add_prefix_space', true) ? scheme : 'never' }
+  }
+}
+
 /** Changes a description as sentence-transformers does. @throws {DataError} if that would pass further arguments to transformers */
 export async function applySentenceSettings(description: Description, folder: ModelFolder): Promise<void> {
   const settings = await readSettings(folder, 'sentence_bert_config.json')

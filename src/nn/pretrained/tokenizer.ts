@@ -36,24 +36,30 @@ function partOf(text: string, length: number, isEnd: boolean): string {
 const legacyPartOf = (text: string, length: number): string =>
   text.trimStart().length > length ? text.replaceAll(/\s{16,}/g, ' ').slice(0, length) : text
 
+interface PairLayout {
+  readonly between: readonly number[]
+  readonly hasTypes: boolean
+}
+
 /** A tokenizer. Get one with {@link tokenizerOf}. */
 export class Tokenizer {
   /** The special token for padding, if there is one. */
   readonly padding: number | undefined
   readonly isLegacy: boolean
-  readonly #library: Library
   /** The tokens that come before and after every text, such as `[CLS]` and `[SEP]`. */
-  readonly #before: readonly number[]
+  readonly before: readonly number[]
   readonly #after: readonly number[]
+  readonly #library: Library
   /** The tokens of the words so far, if a word always has the same tokens. This makes tokenising several times faster. */
   readonly #words: Map<string, readonly number[]> | undefined
+  #pairLayout: PairLayout | undefined
 
   constructor(description: Description, isLegacy: boolean) {
     this.isLegacy = isLegacy
     this.#library = openLibrary(description, isLegacy)
     const [own, all] = [this.#ids('a'), this.#library.encode('a', { add_special_tokens: true }).ids]
     const start = all.indexOf(own[0]!)
-    this.#before = all.slice(0, start)
+    this.before = all.slice(0, start)
     this.#after = all.slice(start + own.length)
     const { added_tokens = [] } = description
     this.padding = added_tokens.find(({ content }) => content === '[PAD]' || content === '<pad>')?.id
@@ -62,9 +68,9 @@ export class Tokenizer {
 
   /** The tokens of a text, with those that the model expects around it. A longer text loses its end, or its start (default: no limit). */
   encode(text: string, maxTokens = Number.POSITIVE_INFINITY, keepsEnd = false): number[] {
-    const room = maxTokens - this.#before.length - this.#after.length
+    const room = maxTokens - this.before.length - this.#after.length
     const read = (part: string): number[] => (this.#words ? this.#byWord(part, keepsEnd ? Infinity : room, this.#words) : this.#ids(part))
-    if (this.isLegacy) return [...this.#before, ...read(legacyPartOf(text, room * charactersPerToken)).slice(0, room), ...this.#after]
+    if (this.isLegacy) return [...this.before, ...read(legacyPartOf(text, room * charactersPerToken)).slice(0, room), ...this.#after]
     const part = partOf(text, room * charactersPerToken, keepsEnd)
     let own = read(part)
     if (own.length < room && part.length < text.length) {
@@ -72,13 +78,61 @@ export class Tokenizer {
       const shorter = text.replaceAll(/\s+|[a-z\d]+/gi, (run) => run.slice(0, longestWord))
       own = read(partOf(shorter, Math.max(mostCharacters, part.length), keepsEnd))
     }
-    return [...this.#before, ...(keepsEnd ? own.slice(Math.max(0, own.length - room)) : own.slice(0, room)), ...this.#after]
+    return [...this.before, ...(keepsEnd ? own.slice(Math.max(0, own.length - room)) : own.slice(0, room)), ...this.#after]
+  }
+
+  /** The tokens of a whole text, without those around it. */
+  ids(text: string): number[] {
+    return this.#words ? this.#byWord(text, Infinity, this.#words) : this.#ids(text)
+  }
+
+  /** The tokens between two texts, and whether the second text has another token type. */
+  pairLayout(): PairLayout {
+    if (this.#pairLayout) return this.#pairLayout
+    const { ids, token_type_ids = [] } = this.#library.encode('a', {
+      add_special_tokens: true,
+      text_pair: 'a',
+      return_token_type_ids: true,
+    })
+    const { length } = this.#ids('a')
+    const between = ids.slice(this.before.length + length, ids.length - this.#after.length - length)
+    // The package gives types to the two separators of RoBERTa, but Python does not.
+    this.#pairLayout = { between, hasTypes: between.length === 1 && token_type_ids.includes(1) }
+    return this.#pairLayout
+  }
+
+  /** The tokens of two texts in one row. If they do not fit, the longer one is cut first. */
+  encodePair(texts: readonly [string, string], maxTokens: number, keepsEnd = false): number[] {
+    const { between } = this.pairLayout()
+    const room = Math.max(0, maxTokens - this.before.length - between.length - this.#after.length)
+    const [first = [], second = []] = texts.map((text) => this.ids(partOf(text, mostCharacters, keepsEnd)))
+    const shorter = Math.min(first.length, second.length, Math.floor(room / 2))
+    const ofFirst = first.length > second.length ? room - shorter : shorter
+    const cut = (own: number[], most: number): number[] => (keepsEnd ? own.slice(Math.max(0, own.length - most)) : own.slice(0, most))
+    return [...this.before, ...cut(first, ofFirst), ...between, ...cut(second, room - ofFirst), ...this.#after].slice(0, maxTokens)
+  }
+
+  /** A token as the vocabulary writes it, such as `<|im_end|>`. */
+  nameOf(token: number): string {
+    return this.#library.id_to_token(token) ?? ''
+  }
+
+  isSpecial(token: number): boolean {
+    return this.#library.all_special_ids.includes(token)
+  }
+
+  /** Like {@link decode}, but keeps the first space, which SentencePiece drops at the start of a text. */
+  decodeAfterText(tokens: readonly number[]): string {
+    const start = this.#ids('a')
+    return this.decode([...start, ...tokens]).slice(this.decode(start).length)
   }
 
   /** The text of some tokens, without the special ones. */
   decode(tokens: ArrayLike<number>): string {
-    if (tokens.length === 0) return ''
-    return this.#library.decode(Array.from(tokens), { skip_special_tokens: true, clean_up_tokenization_spaces: false })
+    // The vocabulary of a model may be larger than that of its tokenizer.
+    const known = Array.from(tokens).filter((token) => this.nameOf(token) !== '')
+    if (known.length === 0) return ''
+    return this.#library.decode(known, { skip_special_tokens: true, clean_up_tokenization_spaces: false })
   }
 
   #ids(text: string): number[] {

@@ -30,6 +30,7 @@ export const withoutEffect: Readonly<Record<string, RegExp>> = {
     'padding_side pad_token_type_id',
     // The tokenizers of transformers 5 ignore these, or use them only to decode word pieces.
     'do_basic_tokenize never_split add_bos_token add_eos_token clean_up_tokenization_spaces',
+    'legacy sp_model_kwargs spaces_between_special_tokens use_default_system_prompt vocab_size extra_ids from_slow',
   ),
   'sentence_bert_config.json': keys(
     'max_seq_length transformer_task modality_config module_output_name unpad_inputs query_length document_length',

@@ -30,6 +30,7 @@ import { withGroups } from './group-partition.ts'
 import { tokenise } from './tokenise.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
 
 /** A spec after preprocessing: the model accepts its rows directly, and the validation rows are split off. */
 export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'validation'> {
@@ -53,7 +54,8 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
   const learned = given instanceof TrainedModel ? given.table : {}
   const known = learned.preparation
   const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes, origin: learned.origin })
-  const [raw, validation] = heldOut(all, scored, others.seed)
+  const hasAnswers = given instanceof TrainedModel && learnsAnswers(given, all) && !resumesUnsplitPreparation(others.resume)
+  const [raw, validation] = heldOut(all, scored, others.seed, hasAnswers)
   const spec = { ...others, data: raw }
   const { origin, text, image } = learned
   const pretrained = { ...(origin && { origin }), ...(text && { text }) }
@@ -71,7 +73,9 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     if (prepare !== undefined && prepare !== 'auto')
       throw new ConfigError('train: a text model has its own tokenizer — expected no prepare (leave the option out)')
     const { model } = given as TrainedModel
-    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, scoredAlike({ data: raw, validation }))
+    // The target of a language model may be its answers, which differ between the sets.
+    const sets = predictsTokens(model) ? { data: raw, ...(validation && { validation }) } : scoredAlike({ data: raw, validation })
+    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, resumesUnsplitPreparation(others.resume))
     const { classes } = tokens.data
     const defaults =
       predictsTokens(model) &&
@@ -152,9 +156,9 @@ function asLearned(data: Dataset, learned: Learned): Dataset {
 }
 
 /** Splits off the validation rows, before any preprocessing. */
-function heldOut(data: Dataset, validation: TrainSpec['validation'], seed = 1): [Dataset, Dataset | undefined] {
+function heldOut(data: Dataset, validation: TrainSpec['validation'], seed = 1, hasAnswers = false): [Dataset, Dataset | undefined] {
   if (typeof validation !== 'number') return [data, validation]
-  const [rows, others] = split(data, { test: validation, stratify: data.classes !== undefined, seed })
+  const [rows, others] = split(data, { test: validation, stratify: data.classes !== undefined && !hasAnswers, seed })
   return [changeDataset(rows, { test: data.test }), changeDataset(others, { test: undefined })]
 }
 

@@ -17,10 +17,14 @@ import type { SiteTable } from './site-table.ts'
 import { defaultNetworkSystem } from './train-network.ts'
 import type { StageClock } from '../../base/stage-clock.ts'
 import { withTimes } from '../../estimators/trust/report/times.ts'
+import { generates } from '../../nn/inference/generation/generates.ts'
+import { isRefusal } from './gather.ts'
+import { scorePerplexity } from './score-model.ts'
 
 /** Rows from which a workload can take its head and its defaults. They count as divided already. */
 export async function rowsForWorkload(table: SiteTable): Promise<Dataset> {
-  return changeDataset((await table.prepare([], 'scaled')).rows, { test: table.dataset('test') })
+  const rows = table.selection.target ? (await table.prepare([], 'scaled')).rows : table.dataset()
+  return changeDataset(rows, { test: table.dataset('test') })
 }
 
 /** An interrupted run has only its record. */
@@ -48,6 +52,14 @@ export async function runGroupNetwork(
   if (summary.status !== 'done') return { record }
 
   clock.enter('score')
+  if (generates(model)) {
+    // The model is complete, so a site that refuses does not end the command.
+    const score = await scorePerplexity(table, model, run.signal).catch((error: unknown) => {
+      if (!isRefusal(error)) throw error
+      onNote(`the model has no score, because the ${error.message}`)
+    })
+    return { record: score ? rewritten({ ...record, summary: { ...summary, score } }, options.out) : record }
+  }
   const judged = await judgeAtSites(table, model, run.signal)
   clock.enter('report')
   const scored = judged.scores && rewritten({ ...record, summary: { ...summary, score: recordedScore(judged.scores) } }, options.out)

@@ -10,10 +10,12 @@ import { deliverModel } from './deliver.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import { findGroup } from './group-folder.ts'
 import { Hub } from './hub.ts'
-import { scoreModel } from './score-model.ts'
+import { scoreModel, scorePerplexity } from './score-model.ts'
 import { SiteTable } from './site-table.ts'
 import { doubtWarnings, warningsAtSites } from './site-warnings.ts'
 import { tallyWords } from './tally-words.ts'
+import { generates } from '../../nn/inference/generation/generates.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
 
 const tableOptions = {
   target: kinds.text,
@@ -54,7 +56,10 @@ export class Group implements PublicGroup {
 
   async table(name: string, options: TableOptions = {}): Promise<GroupTable> {
     const table = await this.siteTable(name, options)
-    const score: GroupTable['score'] = async (model, { signal } = {}) => mainScore((await scoreModel(table, model, false, signal)).scores)
+    const score: GroupTable['score'] = async (model, { signal } = {}) =>
+      model instanceof TrainedModel && generates(model)
+        ? (await scorePerplexity(table, model, signal)).value
+        : mainScore((await scoreModel(table, model, false, signal)).scores)
     const check: GroupTable['check'] = async ({ signal } = {}) => [...(await warningsAtSites(table, signal)), ...doubtWarnings(table)]
     const send: GroupTable['send'] = (model, modelName) => deliverModel(table, model, modelName)
     return Object.assign(table.dataset(), { score, check, send })

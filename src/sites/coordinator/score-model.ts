@@ -1,5 +1,5 @@
 /** Lets the sites score a model on the rows that they hold out. */
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, ProtocolError } from '../../base/errors.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { foldCase } from '../../data/spellings.ts'
 import { Estimator } from '../../estimators/estimator.ts'
@@ -14,7 +14,10 @@ import { noSample, type PooledScores, pooledScores } from '../shared/scores.ts'
 import { siteNames } from './gather.ts'
 import type { SiteTable } from './site-table.ts'
 import { requireOfferedStep } from './stand-in.ts'
-import { networkOf, textColumn } from './train-network.ts'
+import { networkOf } from './train-network.ts'
+import { languageColumns, textColumn } from './text-columns.ts'
+import { sumOf } from '../../base/sums.ts'
+import type { Score } from '../../engine/records/record.ts'
 
 interface GroupScores extends PooledScores {
   readonly siteScores: readonly SiteScore[]
@@ -64,6 +67,17 @@ export async function countClusters(table: SiteTable, model: ScoredModel, signal
   return [...(totals[0] ?? [])]
 }
 
+/** The perplexity of a language model on the rows of all sites. They sum their losses and their numbers of tokens. */
+export async function scorePerplexity(table: SiteTable, model: TrainedModel, signal?: AbortSignal): Promise<Score> {
+  const { columns } = languageColumns(table.selection, model)
+  const { totals } = await table.ask({ ...plainScoring, ...table.rowsAfter([]), columns, model: networkOf(model) }, signal)
+  const [loss, tokens] = totals[0] ?? []
+  if (loss === undefined || tokens === undefined) throw new ProtocolError('sites: the sums of the sites are incomplete')
+  const isHeldOut = table.selection.heldOut > 0
+  const rows = sumOf(table.sizes.map(([train, test]) => (isHeldOut ? test : train)))
+  return { name: 'perplexity', better: 'lower', on: isHeldOut ? 'test' : 'training', value: Math.exp(loss / tokens), rows }
+}
+
 const plainScoring = { task: 'score', usual: 0, ranksColumns: false, listsSites: false, fitsAlone: false } as const
 
 /** A model that was fitted on a file also records how that file was read. Each site reads its own file, so those facts are left out. */
@@ -88,6 +102,7 @@ function scoreRequest(table: SiteTable, given: ScoredModel): RequestFor<'score'>
     )
   if (last instanceof TrainedModel) {
     const { preparation, text } = last.table
+    if (text?.secondColumn !== undefined) throw new ConfigError('sites: a reranker cannot be scored — expected a model of one text')
     const rows = rowsAfter(table, preparation ? [requireOfferedStep(preparation)] : [])
     return {
       ...plainScoring,

@@ -1,17 +1,16 @@
 /** `train` for the table of a group. */
 import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
-import { listed } from '../../base/text/fault-text.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { Model } from '../../nn/model.ts'
-import { predictsTokens } from '../../nn/shorten.ts'
+import { generates } from '../../nn/inference/generation/generates.ts'
+import { tokenDataset } from '../../nn/pretrained/chat/example-rows.ts'
 import { checkTrainSpec } from '../../run/options/check-train-spec.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
 import { inUnitsOf, preprocess } from '../../run/prepare/preprocess.ts'
 import { type TrainRun, trainRunOf } from '../../run/train-result.ts'
 import { findSystem } from '../../systems/index.ts'
 import { asTokens, pretrainedHash } from '../shared/pretrained.ts'
-import type { AgreedColumn } from '../shared/selection.ts'
 import type { Network, Training } from '../shared/training.ts'
 import { runAtSites } from './launch-sites.ts'
 import { defaultBatch, isLegacyRun } from './site-defaults.ts'
@@ -19,6 +18,7 @@ import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
 import { lossNames } from '../../nn/losses.ts'
 import { defaultLoss } from '../../run/prepare/objective.ts'
+import { languageColumns, textColumn } from './text-columns.ts'
 
 export const defaultNetworkSystem = ({ selection }: SiteTable): string => (selection.epsilon === undefined ? 'local' : 'fl-secagg')
 
@@ -32,11 +32,12 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
   const system = spec.system === undefined || spec.system === automatic ? defaultNetworkSystem(table) : spec.system
   const common = commonTraining(spec, system, table)
   const { network, steps, rows, known, columns } = await modelAndRows(table, spec, options)
+  const writesText = network instanceof TrainedModel && generates(network)
   const settings = {
     optimizer,
     schedule,
-    loss,
-    metric,
+    loss: loss ?? (writesText ? 'cross-entropy' : undefined),
+    metric: metric ?? (writesText ? 'perplexity' : undefined),
     gradClipNorm,
     gradClipValue,
     globalBatchSize: spec.globalBatchSize ?? defaultBatch(table, findSystem(system), 64, isLegacyRun(spec.resume)),
@@ -57,10 +58,14 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
 async function modelAndRows(table: SiteTable, spec: TrainSpec, { signal }: RunOptions) {
   const { model: given, prepare } = spec
   const learned = given instanceof TrainedModel ? given.table : {}
-  if (learned.image || (given instanceof TrainedModel && learned.text && predictsTokens(given.model)))
+  if (learned.image || learned.text?.secondColumn !== undefined)
     throw new ConfigError(
-      'sites: only networks that predict a column of a table can be trained, not those for images or for continuing texts',
+      'sites: models of images and rerankers cannot be trained — expected one for a table or a text, or a language model',
     )
+  if (given instanceof TrainedModel && generates(given)) {
+    const { network, columns } = languageColumns(table.selection, given)
+    return { network, steps: [], rows: tokenDataset(given.model, learned.text!, [], table.selection.table), known: network.table, columns }
+  }
   if (given instanceof TrainedModel && learned.text) {
     const column = textColumn(table.selection.columns, learned.text.column)
     const data = table.dataset()
@@ -81,16 +86,6 @@ async function modelAndRows(table: SiteTable, spec: TrainSpec, { signal }: RunOp
   const isScaled = prepare === 'auto' && built.model instanceof Model && spec.loss !== 'binary-cross-entropy'
   const known = steps[0] ? { preparation: steps[0], ...present({ classes: rows.classes }) } : ofRows
   return { network: isScaled ? inUnitsOf(built.model as Model, rows) : built.model, steps, rows, known, columns: undefined }
-}
-
-/** The column that a text model reads. @param known - The one that it has read before */
-export function textColumn(columns: readonly AgreedColumn[], known: string | undefined): string {
-  const names = columns.filter(({ words }) => words).map(({ name }) => name)
-  if (known !== undefined && names.includes(known)) return known
-  if (names.length === 1) return names[0]!
-  throw new ConfigError(
-    `sites: a text model reads one column of text — got ${listed(names) || 'none'} (ignore the others; owners must offer free text in their rules)`,
-  )
 }
 
 /** A network as a part of a request. The frozen parameters of a pretrained model are left out. */

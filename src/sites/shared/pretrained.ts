@@ -4,15 +4,15 @@ import type { Dataset } from '../../data/dataset.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Model } from '../../nn/model.ts'
-import { paddedRows, tokensOf } from '../../nn/pretrained/text-rows.ts'
-import { stepsOf } from '../../nn/shorten.ts'
-import { textOrder } from '../../run/prepare/tokenise.ts'
+import { paddedRows, textOrder, tokenizerSettings, tokensOf } from '../../nn/pretrained/text-rows.ts'
+import { predictsTokens, stepsOf } from '../../nn/shorten.ts'
 import { digestOf } from '../link/identity.ts'
 
-/** The hash of the tokenizer of `source`, and of its values for the frozen parameters of `model`. */
+/** The hash of the tokenizer and the chat template of `source`, and of its values for the frozen parameters of `model`. */
 export function pretrainedHash(model: Model, source: TrainedModel): string {
   const frozen = model.parameters.filter(({ update }) => update === 'nothing')
-  const { column: _, ...text } = source.table.text ?? {}
+  const { chat } = source.table.text ?? {}
+  const text = { ...tokenizerSettings(source.table.text), ...(predictsTokens(model) && !chat?.isPlain && { chat }) }
   return digestOf(JSON.stringify(text), ...frozen.flatMap(({ name }) => [name, bytesOf(source.values[name] ?? new Float32Array(0))]))
 }
 

@@ -13,6 +13,9 @@ import type { OwnTable, Selected } from './own-table.ts'
 import { predictAlone } from './predict-alone.ts'
 import { refuseUnless } from './rules.ts'
 import type { Outcome, Task } from './task.ts'
+import { generates } from '../../nn/inference/generation/generates.ts'
+import { scoreTokens } from '../../nn/inference/generation/score-tokens.ts'
+import { tokenRowsAt } from './token-rows.ts'
 
 /** Carries out an approved request to score a model. */
 export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { train, test }: Selected): Promise<Outcome> {
@@ -21,6 +24,12 @@ export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { tr
   const numbers = heldOut > 0 ? test : train
   const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
   await using network = given instanceof TrainedModel ? given : undefined
+  if (network && generates(network)) {
+    const rows = tokenRowsAt(request, network, task, numbers)
+    const { loss, tokens } = await scoreTokens(network, rows, { intraOpThreads: rules.cores, signal: attempt.signal })
+    await (await attempt.openSums())(Float64Array.of(loss, tokens))
+    return {}
+  }
   const texts = network?.table.text && table.textsOf(columns[0]?.name ?? '', numbers)
   refuseUnless(!texts || !request.ranksColumns, 'a model of texts has no columns to rank')
   const prepare = texts ? (rows: Parameters<typeof asTokens>[0]) => asTokens(rows, texts, network) : prepared(request, rules)

@@ -28,6 +28,10 @@ import { ownJob } from './own-job.ts'
 import { ownNetwork, prepared } from './own-model.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
 import { runWorker } from './run-worker.ts'
+import { generates } from '../../nn/inference/generation/generates.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { tokenDataset } from '../../nn/pretrained/chat/example-rows.ts'
+import { tokenRowsAt } from './token-rows.ts'
 
 /** The norm to which the gradient of a row or a person is clipped. */
 const rowClip = 1
@@ -40,9 +44,7 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   const { members, run = '', step } = attempt.start
   const given = request.training.job
   const network = given.kind === 'train' ? await ownNetwork(given.network, dir, rules) : undefined
-  const raw = table.rowsOf(request, numbers)
-  const readsText = network instanceof TrainedModel && network.table.text !== undefined
-  const rows = readsText ? asTokens(raw, table.textsOf(request.columns[0]?.name ?? '', numbers), network) : prepared(request, rules)(raw)
+  const rows = inputRows(request, task, numbers, network instanceof TrainedModel ? network : undefined)
   const persons = table.personsOf(numbers)
 
   // A checkpoint of other rows or of another request has another folder, so it is never resumed.
@@ -93,6 +95,13 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
       epsilon: epsilonOf(privacy.noise, { ...privacy, steps: privacy.steps * steps, delta }, [scoringCost(request.epsilon!)]),
     },
   }
+}
+
+function inputRows(request: RequestFor<'train'>, task: Task, numbers: Int32Array, network: TrainedModel | undefined): Dataset {
+  const raw = task.table.rowsOf(request, numbers)
+  if (!network?.table.text) return prepared(request, task.rules)(raw)
+  if (generates(network)) return tokenDataset(network.model, network.table.text, tokenRowsAt(request, network, task, numbers), raw.name)
+  return asTokens(raw, task.table.textsOf(request.columns[0]?.name ?? '', numbers), network)
 }
 
 export const runsFolder = (dir: string): string => join(dir, 'runs')

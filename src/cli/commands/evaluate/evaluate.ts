@@ -6,7 +6,7 @@ import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
 import { flagOf } from '../../terminal/output.ts'
-import { numberIn } from '../../terminal/parse.ts'
+import { argument, numberIn, parseSize } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 import { addOptions } from '../../options/run-options.ts'
@@ -18,6 +18,8 @@ export interface EvaluateFlags extends FileReading, GroupFlags {
   readonly timeoutMs?: number
   readonly weight?: string
   readonly out?: string
+  readonly rows?: number
+  readonly generate?: boolean
 }
 
 /** `tutti evaluate` scores a saved model on rows whose targets are known. */
@@ -27,13 +29,21 @@ export const addEvaluate: AddCommand = (program, context) => {
     .summary('score a saved model on new rows')
     .description('Scores a saved model on rows whose targets are known, and writes a report. Reads files as tutti predict does.')
     .addArgument(
-      pathArgument('model', '<model>', 'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, or a .safetensors file'),
+      pathArgument(
+        'model',
+        '<model>',
+        'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, a .safetensors file, or a pretrained language model',
+      ),
     )
     .addArgument(pathArgument('table', '[file]', 'a file with features and targets; rows without a target are skipped'))
     .option('--weight <column>', 'column with the weight of each row in the scores')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
   addReadingFlags(command).option('--json', 'print one JSON document')
   addOptions(command, workerFlags)
+    .optionsGroup('Models that write text:')
+    .option('--text <column>', 'column with the prompts (default: that of training, messages or prompt)')
+    .option('--rows <n>', 'score only the first n rows', argument(parseSize))
+    .option('--generate', 'also generate the answers, for BLEU and exact matches; a translator always does')
     .optionsGroup('Rows that stay with their owners:')
     .option('--group <name>', 'score at the sites of this group; the file is then the name of their table (default: that of the fit)')
     .option(

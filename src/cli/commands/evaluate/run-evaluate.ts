@@ -5,7 +5,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
-import { findModelToUse } from '../../../engine/records/find-model.ts'
+import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
 import { readProfile } from '../../../estimators/trust/profile.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { nameOfData } from '../../files/load-data.ts'
@@ -15,17 +15,26 @@ import type { EvaluateFlags } from './evaluate.ts'
 import { judgeFile, scoreFile } from './judge-file.ts'
 import { readTruth } from './read-truth.ts'
 import { reportEvaluation, reportPath } from './report-evaluation.ts'
-import { openAnswerer } from '../../../estimators/predict/open-answerer.ts'
+import { openAnswerer, openNetwork } from '../../../estimators/predict/open-answerer.ts'
 import { StageClock } from '../../../base/stage-clock.ts'
 import { showJob } from '../predict/show-job.ts'
+import { openPretrained } from '../../files/pretrained-model.ts'
 
 export async function runEvaluate(from: string, file: string, command: Command, context: CommandContext): Promise<void> {
   const { output } = context
   const clock = new StageClock('start', context.startedMs)
   const flags = command.opts<EvaluateFlags>()
-  const source = findModelToUse('evaluate', from)
+  const source = isPretrained(from) ? from : findModelToUse('evaluate', from)
   const report = reportPath(flags.out ?? defaultRunFolder(`evaluate-${nameOfData(file)}`, new Date()))
-  await using opened = await openAnswerer('evaluate', source)
+  await using opened = isPretrained(from)
+    ? await openNetwork(await openPretrained(from, {}, output), {})
+    : await openAnswerer('evaluate', source)
+  if (opened.kind === 'network' && opened.answerer.task === 'texts')
+    return await (await import('./evaluate-texts.ts')).evaluateTexts(opened.model, file, report, command, output)
+  if (opened.file === undefined)
+    throw new ConfigError(`evaluate: ${from} is no language model — expected one, or a saved model (save it first, with tutti import)`)
+  const forTexts = (['text', 'rows', 'generate'] as const).find((name) => flags[name] !== undefined)
+  if (forTexts) throw new ConfigError(`evaluate: --${forTexts} applies only to a model that writes text (leave the flag out)`)
   if (opened.kind === 'forecaster')
     return await (await import('../forecast/use-forecaster.ts')).evaluateForecast(opened.model, file, report, command, output)
   const model = opened.answerer

@@ -3,7 +3,7 @@ import type { FolderFlags } from '../../files/record-folder.ts'
 import type { GroupFlags } from '../../options/group-flags.ts'
 import { resolve } from 'node:path'
 import { remoteKind } from '../../../data/remote/remote-source.ts'
-import { readingOptions, runOptions } from '../../options/run-options.ts'
+import { readingOptions, runOptions, sharedFlags, tableOf } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
 
 /** The parsed flags of `tutti fit`. */
@@ -41,7 +41,11 @@ export function asksForSearch({ estimator, minutes, trials, metric, ensemble }: 
 export const ofRun = runOptions.filter(({ name, group }) => name === 'seed' || group === 'Workers and fabric:')
 
 /** Options that `tutti run` has, too. */
-export const shared = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'rows'].includes(name)), ...readingOptions, ...ofRun]
+export const shared = [
+  ...tableOf('What to run:', sharedFlags.rows).filter(({ name }) => ['target', 'task', 'split', 'rows'].includes(name)),
+  ...readingOptions,
+  ...ofRun,
+]
 
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 export function portable(flags: FitFlags): FitFlags {

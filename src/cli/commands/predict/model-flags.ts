@@ -10,6 +10,7 @@ import { openPretrained } from '../../files/pretrained-model.ts'
 import { reworded } from '../../terminal/failure.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
 import { generationFlags, type TextFlags, textFlags } from './text-flags.ts'
+import { textPairOf } from '../../../estimators/predict/text-blocks.ts'
 
 export interface ModelFlags extends TextFlags {
   /** The flags that the user typed, as opposed to those that have their default. */
@@ -28,10 +29,13 @@ export interface ModelFlags extends TextFlags {
   readonly level?: number
 }
 
-/** @throws {ConfigError} for a flag that does not apply to the model */
-export async function openWithFlags(from: string, flags: ModelFlags, output: Output): Promise<Opened> {
+/** @param file - The first file with rows @throws {ConfigError} for a flag that does not apply to the model */
+export async function openWithFlags(from: string, flags: ModelFlags, output: Output, file?: string): Promise<Opened> {
   const { maxTokens, imageSize, values } = flags
-  const options = { maxTokens, onNote: values ? undefined : (text: string) => output.note(text) }
+  const textPair = await textPairOf(flags, file)
+  if (flags.text !== undefined && file === undefined && !textPair)
+    throw new ConfigError(faultText('--text: without a file, it names a pair', 'two fields', flags.text, 'leave it out for one text'))
+  const options = { maxTokens, textPair, onNote: values ? undefined : (text: string) => output.note(text) }
   const opened = isPretrained(from)
     ? await openNetwork(await openPretrained(from, present({ maxTokens, imageSize }), output), options)
     : await openAnswerer('predict', findModelToUse('predict', from), options)
@@ -40,10 +44,11 @@ export async function openWithFlags(from: string, flags: ModelFlags, output: Out
 }
 
 export function answerOptionsOf(opened: Opened, flags: ModelFlags, signal?: AbortSignal): AnswerOptions {
-  const { tokens, temperature, topK, seed, maxTokens, horizon, level } = flags
-  // A pretrained model is too large for the usual batch.
-  const batchSize = isPretrainedNetwork(opened) && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
-  const generation = opened.answerer.task === 'texts' && { tokens, temperature, topK, seed, maxTokens, signal }
+  const { tokens, temperature, topK, seed, template, maxTokens, horizon, level } = flags
+  // These models are too large for the usual batch.
+  const isLarge = isPretrainedNetwork(opened) || opened.answerer.task === 'texts'
+  const batchSize = isLarge && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
+  const generation = opened.answerer.task === 'texts' && { tokens, temperature, topK, seed, template, maxTokens, signal }
   return { network: present({ batchSize, ...generation }), forecast: { horizon, level }, form: flags.values ? 'raw' : undefined }
 }
 
@@ -85,7 +90,9 @@ function refuseFlags({ typed }: ModelFlags, names: readonly string[], model: str
   const name = names.find((each) => typed.includes(each))
   if (name === undefined) return
   const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'
-  throw new ConfigError(faultText(`predict: ${flagOf(name)} does not apply to ${model}`, expected, got, fix))
+  throw new ConfigError(
+    faultText(`predict: ${flagOf(name === 'template' ? 'noTemplate' : name)} does not apply to ${model}`, expected, got, fix),
+  )
 }
 
 /** Replaces the names of options in an error of the library with their flags. */

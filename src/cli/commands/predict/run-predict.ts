@@ -33,7 +33,7 @@ export async function runPredict(
   // Only a forecaster needs no rows, so a model from the hub need not be downloaded to report this.
   if (!existsSync(from)) requireRows()
   try {
-    await using opened = await openWithFlags(from, options, context.output)
+    await using opened = await openWithFlags(from, options, context.output, files[0])
     if (opened.kind === 'forecaster')
       return await (await import('../forecast/use-forecaster.ts')).printForecast(opened.model, files, command, context)
     requireRows()

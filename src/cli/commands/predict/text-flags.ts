@@ -10,10 +10,11 @@ export interface TextFlags {
   readonly temperature?: number
   readonly topK?: number
   readonly seed?: number
+  readonly template?: boolean
 }
 
 /** The flags that apply only to a model that generates text. */
-export const generationFlags = ['tokens', 'temperature', 'topK', 'seed'] as const
+export const generationFlags = ['tokens', 'temperature', 'topK', 'seed', 'template'] as const
 
 /** The names of all {@link TextFlags}. */
 export const textFlags = ['text', 'input', 'maxTokens', ...generationFlags] as const
@@ -24,17 +25,19 @@ export function addTextFlags(command: Command, readsFiles = true): Command {
     command
       .option(
         '--text <column>',
-        'column with the texts: name, or number from 0 (default: that of training, the only one, or the one named text)',
+        'column with the texts: name, or number from 0; two for a reranker, such as query,passage (default: that of training, the only one, text, messages or prompt)',
       )
       .option('--input <text>', 'a text to predict instead of files; may be repeated', repeatable(String))
+  else command.option('--text <a,b>', 'the two fields of a row that a reranker reads, such as query,passage')
   return command
     .option('--max-tokens <n>', 'read only the first n tokens of a text, or the last n of a prompt', argument(parseCount))
-    .option('--tokens <n>', 'most tokens that a language model adds to a prompt (default: 50)', argument(parseCount))
+    .option('--tokens <n>', 'most tokens that a language model adds to a prompt (default: 50, or 256 for an answer)', argument(parseCount))
     .option(
       '--temperature <x>',
-      'randomness of generated text; 0 always takes the most likely token (default: 0.8)',
+      'randomness of generated text; 0 always takes the most likely token (default: 0.8; 0 for an answer without --top-k and --seed)',
       argument(parseNotNegative),
     )
     .option('--top-k <k>', 'draw each token from the k most likely ones (default: 40)', argument(parseCount))
     .option('--seed <n>', 'seed of generated text (default: 1)', argument(parseWhole))
+    .option('--no-template', 'continue a prompt as it is, without the chat template')
 }

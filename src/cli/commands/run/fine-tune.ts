@@ -11,24 +11,26 @@ import { nameOfData, noteAssumptions, pathOfTable, readUserFile, withTestRows } 
 import { findModelFile, hubHint, isPretrained } from '../../../engine/records/find-model.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { fineTuning } from '../../options/fine-tuning-options.ts'
-import type { RunSettings } from '../../options/run-options.ts'
+import { isTextTask, type RunSettings } from '../../options/run-options.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
 import { present } from '../../../base/present.ts'
 import { ownWorkloadId } from './model-flag.ts'
+import { pairsFor } from './text-pairs.ts'
 
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */
 export function isTrained(model = ''): boolean {
   // A folder that happens to have the name of a built-in model is written with ./ in front.
-  if (/^(|mlp(:.*|-bins)?|cnn)$/.test(model)) return false
+  if (/^(|mlp(:.*|-bins)?|cnn|transformer-seq2seq)$/.test(model)) return false
   return /\.onnx$/i.test(model) || isPretrained(model) || existsSync(join(model, 'model.onnx'))
 }
 
 /** @throws {ConfigError} if flags for fine-tuning are given with a model that has no weights yet */
 export function refuseFineTuning(settings: RunSettings): void {
-  const flag = (Object.keys(fineTuning) as (keyof typeof fineTuning)[]).find((name) => settings[name] !== undefined)
+  const names = (Object.keys(fineTuning) as (keyof typeof fineTuning)[]).filter((name) => name !== 'maxTokens' || !isTextTask(settings))
+  const flag = names.find((name) => settings[name] !== undefined)
   if (flag === undefined) return
   throw new ConfigError(
-    `${flagOf(flag)}: needs a trained model — expected --model hf:NAME, a folder or an .onnx file, together with --data${hubHint(settings.model)}`,
+    `${flagOf(flag === 'template' ? 'noTemplate' : flag)}: needs a trained model — expected --model hf:NAME, a folder or an .onnx file, together with --data${hubHint(settings.model)}`,
   )
 }
 
@@ -37,16 +39,18 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
   const { fineTuningWorkload } = await import('../../../experiments/workloads/fine-tuning.ts')
   const { askedLoss } = await import('../../files/rows-for-model.ts')
   const opened = await openTrained(settings, output)
-  const rows = await readRows(opened, settings, output)
-  await noteAssumptions(rows, settings.task, output)
-  // The model reads one column, whose name may contain commas. Older runs saved it as a string.
+  const pairs = await pairsFor(opened, settings, output)
+  const rows = pairs?.rows ?? (await readRows(opened, settings, output))
+  if (!pairs) await noteAssumptions(rows, settings.task, output)
+  // The name of a column may contain commas. Older runs saved it as a string.
   const column = settings.text && String(settings.text)
-  const given = await withTextColumn(opened, rows, column, output)
+  const given = pairs?.given ?? (await withTextColumn(opened, rows, column, output))
   const { seed, adapt, freeze, steps, epochs, globalBatchSize } = settings
   const options = {
     ...present({ seed, adapt, freeze, system }),
     until: present({ steps, epochs }),
     train: present({ globalBatchSize, loss: askedLoss(settings) }),
+    findsNoAnswers: !pairs,
   }
   const made = fineTuningWorkload(await withTestRows(rows, settings), given, ownWorkloadId(settings), options)
   if (given.classes && made.hasNewHead)
@@ -102,6 +106,7 @@ async function withTextColumn(given: TrainedModel, rows: Dataset, asked: string 
   const { areTokens, textsOf } = await import('../../../nn/pretrained/text-rows.ts')
   const { text } = given.table
   if (asked === undefined) {
+    if (text?.secondColumn !== undefined) return given
     const column = text && (rows.featureNames?.length ?? 1) > 1 && !areTokens(rows) ? textsOf(rows, text.column).column : undefined
     if (column !== undefined) output.note(shownText(`the model reads only the column ${column} (choose another with --text)`))
     return given
@@ -111,13 +116,17 @@ async function withTextColumn(given: TrainedModel, rows: Dataset, asked: string 
   const names = rows.featureNames ?? rows.columnNumbers?.map(String) ?? []
   // The flag is parsed as a list, which drops the spaces around commas.
   const at = names.findIndex((name) => name === asked || name.replaceAll(/ *, */g, ',') === asked)
+  const columnAt = (place: number): string => (rows.featureNames ? names[place]! : `x${place}`)
+  const [first = -1, second = -1, ...more] = asked.split(',').map((name) => names.indexOf(name))
+  if (at < 0 && first >= 0 && second >= 0 && more.length === 0)
+    return (await import('../../../nn/inference/with-two-texts.ts')).withTwoTexts(given, [columnAt(first), columnAt(second)])
   if (at < 0)
     throw new ConfigError(
       faultText(`--text: ${rows.name} has no such feature`, `one of ${listed(names)}`, asked, 'check --target and --ignore'),
     )
   const { TrainedModel } = await import('../../../nn/inference/trained-model.ts')
-  const column = rows.featureNames ? names[at]! : `x${at}`
-  return new TrainedModel(given.model, given.values, { ...given.table, text: { ...text, column } })
+  const { continuingText } = await import('../../../nn/pretrained/chat/find-examples.ts')
+  return new TrainedModel(given.model, given.values, { ...given.table, text: continuingText(text, columnAt(at)) })
 }
 
 export function pinnedName(name: string, { origin }: TrainedModel): string {

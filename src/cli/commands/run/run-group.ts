@@ -21,10 +21,9 @@ import { offeredSystem } from '../../../sites/shared/offered.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
-import type { RunSettings } from '../../options/run-options.ts'
+import { isTextTask, type RunSettings } from '../../options/run-options.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import type { Output } from '../../terminal/output.ts'
 import { type Section, siteScoreText, verdictText } from '../fit/fit-report.ts'
 import { isTrained, openTrained, pinnedName, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
@@ -34,6 +33,11 @@ import { writeFailure } from '../../../base/files/replace-file.ts'
 import { StageClock } from '../../../base/stage-clock.ts'
 import { RunFolder } from '../../../engine/records/run-folder.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
+import { generates } from '../../../nn/inference/generation/generates.ts'
+import { TrainedModel } from '../../../nn/inference/trained-model.ts'
+import { shorten, stepsOf } from '../../../nn/shorten.ts'
+import type { SiteTable } from '../../../sites/coordinator/site-table.ts'
+import { languageColumns } from '../../../sites/coordinator/text-columns.ts'
 
 /** The settings that apply to the rows of a group. */
 const atSites = [
@@ -48,20 +52,28 @@ export async function runAtSites(
   { output, startedMs }: CommandContext,
   stop: ReturnType<CommandContext['interrupts']>,
 ): Promise<{ readonly record: RunRecord; readonly dir: string; readonly findings: Section | undefined }> {
-  refuseAtSites(Object.keys(present(given)), atSites)
+  refuseAtSites(Object.keys(present(given)), [...atSites, ...(isTrained(given.model) ? ['text'] : [])])
   const settings = { model: plainModel, ...given }
   const { data, target, task, ignore, epsilon, timeoutMs } = settings
-  if (data === undefined || target === undefined)
+  const opened = isTrained(settings.model) ? await openTrained(settings, output) : undefined
+  const mayWrite = isTextTask(settings) || (task === undefined && (target === undefined || target === 'completion'))
+  const writes = mayWrite && opened !== undefined && generates(opened)
+  if (isTextTask(settings) && !writes)
+    throw new ConfigError('--task text: sites train only pretrained language models — expected one in --model, which all owners have')
+  if (!writes) refuseAtSites(Object.keys(present(given)), atSites)
+  if (data === undefined || (target === undefined && !writes))
     throw new ConfigError('--group: expected --data with the name of a table, and --target with the column to predict')
   stop.listen()
   const clock = new StageClock('start', startedMs)
   clock.enter('read')
   const onNote = (text: string): void => output.note(text)
   await using group = await Group.open(settings.group!, { timeoutMs, signal: stop.signal, onNote })
-  const table = await group.siteTable(data, { target: String(target), task, ignore: ignore?.flat().map(String), epsilon })
+  const goal = writes ? { test: ownDefaults.testShare } : { target: String(target), task }
+  const table = await group.siteTable(data, { ...goal, ignore: ignore?.flat().map(String), epsilon })
   clock.enter('prepare')
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
-  const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, output)
+  const trained = writes ? languageModelAt(table, opened, settings) : opened
+  const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, trained)
   const workload = workloadAtSites(table, pooled, system, isLegacyRun(flags.resume))
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
   claimRunFolder(dir, flags)
@@ -84,6 +96,17 @@ export async function runAtSites(
   return { record: { ...record, summary: { ...record.summary, stages } }, dir, findings: judged && findingsSection(judged, report) }
 }
 
+/** The coordinator does not know the longest text, and the memory of a site grows with this length. */
+const usualTokens = 256
+
+function languageModelAt({ selection }: SiteTable, opened: TrainedModel, settings: RunSettings): TrainedModel {
+  const { text, target, maxTokens } = settings
+  const { network } = languageColumns(selection, opened, { text: text && String(text), target, isRequired: isTextTask(settings) })
+  const { model, values, table } = network
+  const isLong = maxTokens === undefined && !table.text!.isUncached && stepsOf(model) > usualTokens
+  return isLong ? new TrainedModel(shorten(model, usualTokens), values, table) : network
+}
+
 function findingsSection(judged: Findings, report: string | undefined): Section {
   const { scores, verdict, drivers, importances, warnings, siteScores } = judged
   const { interval, noise, persons } = scores ?? {}
@@ -99,14 +122,13 @@ async function workloadOf(
   settings: RunSettings & { readonly model: string },
   rows: Dataset,
   system: AnySystem,
-  output: Output,
+  trained: TrainedModel | undefined,
 ): Promise<{ readonly workload: OwnWorkload; readonly model: string }> {
   const { model, seed, adapt, freeze, steps, epochs, globalBatchSize } = settings
   const id = ownWorkloadId(settings)
-  if (isTrained(model)) {
-    const trained = await openTrained(settings, output)
+  if (trained) {
     const options = { ...present({ seed, adapt, freeze }), system, until: present({ steps, epochs }), train: present({ globalBatchSize }) }
-    return { ...fineTuningWorkload(rows, trained, id, options), model: pinnedName(model, trained) }
+    return { ...fineTuningWorkload(rows, trained, id, { ...options, findsNoAnswers: true }), model: pinnedName(model, trained) }
   }
   refuseFineTuning(settings)
   if (model === ownDefaults.network.name)

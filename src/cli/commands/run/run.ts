@@ -34,6 +34,7 @@ import type { Section } from '../fit/fit-report.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
+  isTextTask,
   readingOptions,
   refuseForListed,
   type RunSettings,
@@ -56,6 +57,7 @@ import { warningText } from '../../../estimators/trust/warning.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
 import { fabricOf, choosesOnHosts } from '../../../fabric/host-choice.ts'
+import { loadTranslator } from './text-pairs.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -84,6 +86,7 @@ and also gets each numeric column as up to ${network.bins} bins. The learning ra
 A pretrained model gets a new head for the target. It is trained with adamW for ${fineTuning.epochs} epochs, with a warm-up and then a falling learning rate:
 ${rates.small} (${rates.large} above ${fineTuning.largeModel / 1e6} million parameters), ${rates.resnet} for a ResNet, ${rates.imageTransformer} for a transformer of images,
 ${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
+A language model learns the answers in the column messages, or in prompt and completion. Without --model, --task text trains a new translator.
 
 A configuration file has the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
 Ctrl-C stops all workers at the same step, saves a checkpoint and exits with code 130. Use --resume to continue.`
@@ -217,7 +220,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     })
   display.close()
   clock.enter('report')
-  if (!listed && !isFineTuning) {
+  if (!listed && !isFineTuning && !isTextTask(settings)) {
     const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')
     describeNetworkRows(dir, data, (text) => output.note(text))
   }
@@ -286,6 +289,7 @@ async function loadListed(api: Api, workload: Workload, { rows }: RunSettings, o
 /** Reads the file of `--data`, and makes a workload from it and `--model`. */
 async function loadOwn(settings: RunSettings, system: AnySystem | undefined, output: Output, check: WorkloadCheck): Promise<Loaded> {
   if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
+  if (isTextTask(settings)) return loadTranslator(settings, system, output)
   const { data: path = '', seed } = settings
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
   const { askedLoss, withSeveralTargets } = await import('../../files/rows-for-model.ts')
@@ -336,9 +340,9 @@ async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSetti
     throw new ConfigError(
       `run: --${one} and --${other} exclude each other — expected --${one} or --${other}, got ${settings[one]} and ${settings[other]}`,
     )
-  return data === undefined || settings.group !== undefined
-    ? settings
-    : { model: defaultModelFor(await namedSystem(settings), settings.optimizer), ...settings }
+  if (data === undefined || settings.group !== undefined) return settings
+  const model = isTextTask(settings) ? ownDefaults.translator.name : defaultModelFor(await namedSystem(settings), settings.optimizer)
+  return { model, ...settings }
 }
 
 const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss'].includes(name)), ...readingOptions]

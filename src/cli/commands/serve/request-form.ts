@@ -15,6 +15,11 @@ const exampleImage = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nG
 
 export function requestForm(inputs: Inputs): RequestForm {
   if (inputs.kind === 'other') return { inputs: [], example: [] }
+  if (inputs.kind === 'texts' && inputs.secondColumn !== undefined) {
+    const names = [inputs.column!, inputs.secondColumn]
+    const example = Object.fromEntries(names.map((name) => [name, 'a short text']))
+    return { inputs: names.map((name) => ({ name, isText: true, width: 1 })), example: [example] }
+  }
   if (inputs.kind === 'texts') return { inputs: [{ name: inputs.column ?? 'text', isText: true, width: 1 }], example: ['a short text'] }
   if (inputs.kind === 'images') return { inputs: [{ name: 'image', isText: true, width: 1 }], example: [exampleImage] }
   if (inputs.kind === 'numbers' || (inputs.kind === 'columns' && inputs.takesCodes))

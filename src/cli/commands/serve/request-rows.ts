@@ -1,7 +1,7 @@
 /** Finds the rows in the body of a request. */
 import { DataError } from '../../../base/errors.ts'
 import { kinds } from '../../../base/option-checks.ts'
-import { brief, faultText } from '../../../base/text/fault-text.ts'
+import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import { parseRows } from '../../../base/files/parse-json.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true })
@@ -39,6 +39,15 @@ export function rowsIn(
   if (others.length > 0 || !Array.isArray(rows) || columns.some(({ name }) => name === key)) return { rows: [body], notes: [] }
   const hasParameters = Object.keys(parameters ?? {}).length > 0
   return { rows, notes: hasParameters ? ['the parameters of the request have no effect (give options to tutti serve)'] : [] }
+}
+
+/** Like {@link rowsIn}, for a body that is one conversation. Clients of chat servers send options beside the messages. */
+export function conversationRow(body: unknown): ReturnType<typeof rowsIn> {
+  const others = isObject(body) ? Object.keys(body).filter((key) => !['messages', 'tools', 'id'].includes(key)) : []
+  return {
+    rows: [body],
+    notes: others.length > 0 ? [`these keys have no effect: ${brief(listed(others))} (give options to tutti serve)`] : [],
+  }
 }
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => kinds.object.fits(value)

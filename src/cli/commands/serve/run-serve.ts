@@ -4,7 +4,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { failureLine } from '../../terminal/failure.ts'
 import { type Routes, startServer } from './http-server.ts'
 import { inferenceRoutes, type AnswerRows } from './inference-protocol.ts'
-import { parseBody, rowsIn, requireFewRows } from './request-rows.ts'
+import { conversationRow, parseBody, rowsIn, requireFewRows } from './request-rows.ts'
 import type { ServeFlags } from './serve.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { answerOptionsOf, openWithFlags, withFlags } from '../predict/model-flags.ts'
@@ -14,6 +14,7 @@ import { answerList } from '../../../estimators/predict/answer-list.ts'
 import { answersOf } from '../predict/answers.ts'
 import { requestForm } from './request-form.ts'
 import { answerTable } from '../../../estimators/predict/answer-table.ts'
+import { isConversation } from '../../../data/conversation.ts'
 
 /** Runs `tutti serve` until an interrupt. */
 export async function runServe(from: string, flags: ServeFlags, { output, interrupts }: CommandContext): Promise<void> {
@@ -29,7 +30,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
     async 'POST /predict'(body, { headers }) {
       const given = headers['content-type']?.startsWith('image/') ? [body] : parseBody(body)
-      const request = rowsIn(given, form.inputs)
+      const request = model.task === 'texts' && isConversation(given) ? conversationRow(given) : rowsIn(given, form.inputs)
       const { predictions, notes } = await answer(request.rows)
       return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }
     },

@@ -12,6 +12,7 @@ import { findColumns } from './encode-task.ts'
 import { alikeSources, type RowJob } from './row-job.ts'
 import { type SideBlock, sideBlocks, type SidePlan, textColumns, withSide } from './side-columns.ts'
 import type { Source } from './sources.ts'
+import type { TextInputs } from '../../../nn/inference/answerer.ts'
 
 type Bare = Source<FileBlock>
 
@@ -51,7 +52,9 @@ export async function withCopiedCells(job: RowJob, sources: readonly Bare[], rea
   const cells = { options: rowOptions(reading), folderKeys }
   const how = { isTyped, texts, keep: reading.keepAll ? undefined : reading.keep }
   const read = (path: string, needed?: string[]) =>
-    inputs.kind === 'texts' ? cellsOfTexts(path, reading, folderKeys) : cellBlocks(path, cells.options, { folderKeys, needed })
+    inputs.kind === 'texts'
+      ? cellsOfTexts(path, { ...reading, ...inputs }, folderKeys)
+      : cellBlocks(path, cells.options, { folderKeys, needed })
   const found = new FoundColumns(how)
   for (const group of alikeSources(sources)) {
     const splits = group.flatMap((source) => source.splits ?? [])
@@ -70,8 +73,8 @@ async function* copied(table: CopiedTable, blocks: AsyncIterable<CellBlock>): As
 }
 
 /** A model of texts has its own rules for headers, and also reads plain lines. */
-async function* cellsOfTexts(path: string, given: Keeping, folderKeys: readonly string[]): AsyncGenerator<CellBlock> {
-  const reading = { ...given, trainedOn: undefined, blockRows: 4096, note: () => undefined }
+async function* cellsOfTexts(path: string, given: Keeping & TextInputs, folderKeys: readonly string[]): AsyncGenerator<CellBlock> {
+  const reading = { ...given, trainedOn: given.column, blockRows: 4096, note: () => undefined }
   if (!isTextFile(path) || given.delimiter !== undefined)
     return yield* cellBlocks(path, (await openTable(path, reading)).options, { folderKeys })
   for await (const { block } of textBlocks(path, reading, {}))

@@ -1,10 +1,10 @@
 import { type Count, kinds, type NotNegative, type WholeNumber } from '../../../base/option-checks.ts'
 
-/** Options of `predict` for a language model that continues texts. */
+/** Options of `predict` for a language model that continues or answers texts. */
 export interface GenerationOptions {
-  /** The most tokens that are added to a prompt (default: 50, or as many as fit into the model). A text also stops at the end token. */
+  /** The most tokens that are added to a prompt (default: 50, or 256 for an answer, if they fit). A text also stops at the end token. */
   readonly tokens?: Count
-  /** The scores are divided by it before a token is drawn. 0 always takes the most likely token (default: 0.8). */
+  /** The scores are divided by it before a token is drawn. 0 always takes the most likely token (default: 0.8; 0 for an answer without `topK` and `seed`). */
   readonly temperature?: NotNegative
   /** A token is drawn from this many of the most likely ones (default: 40). */
   readonly topK?: Count
@@ -12,6 +12,8 @@ export interface GenerationOptions {
   readonly seed?: WholeNumber
   /** Only the last tokens of a longer prompt are read (default: a prompt that does not fit into the model is an error). */
   readonly maxTokens?: Count
+  /** With false, a prompt is continued as it is, without the chat template (default: true). */
+  readonly template?: boolean
   /** Stops the generation, so that `predict` rejects. */
   readonly signal?: AbortSignal
   /** Receives each new piece of a text, in whole characters, with the number of its prompt. */
@@ -25,6 +27,7 @@ export const generationOptions = {
   topK: kinds.count,
   seed: kinds.wholeNumber,
   maxTokens: kinds.count,
+  template: kinds.flag,
   signal: kinds.signal,
   onText: kinds.callback,
 } as const

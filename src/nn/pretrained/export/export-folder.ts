@@ -125,6 +125,7 @@ async function inputFiles({ model, table }: TrainedModel, python: PythonModel): 
     if (path !== undefined) files[name] = readFileSync(path)
   }
   if (!table.text) return files
+  if (table.text.chat) files['chat_template.jinja'] = Buffer.from(table.text.chat.template)
   // Python would find the class in config.json, which the folder of an adapter may lack.
   const usual = { tokenizer_class: python.base.config.json['tokenizer_class'] ?? `${python.family}Tokenizer` }
   // A model with rotary positions reads texts of any length in tutti too, and its classes of tokenizers have other names.

@@ -11,6 +11,8 @@ import type { StoredTensor } from '../../tensor-names.ts'
 import { nameInFile } from '../architectures/architecture.ts'
 import { languageClass } from '../architectures/language-head.ts'
 import { type PretrainedFiles, type PretrainedOptions, readPretrained } from '../read-pretrained.ts'
+import { tokenizerSettings } from '../text-rows.ts'
+import { withTokenTypes } from '../token-types.ts'
 
 /** By `model_type`: the start of the names of its classes, and the prefix of the body in a class with a head. */
 const families: Readonly<Record<string, readonly [name: string, prefix: string]>> = {
@@ -61,20 +63,15 @@ export async function pythonModel(trained: TrainedModel, from: string, options: 
     throw cannotExport('transformers has no class for this model', `one of ${Object.keys(families).join(', ')}, with safetensors`, type)
   if (JSON.stringify(image) !== JSON.stringify(base.table.image))
     throw cannotExport('the images have another size', 'that of the pretrained model', image?.size.join(' × ') ?? 'no images')
-  const { column: _, ...tokenizer } = text ?? {}
-  if (
-    text &&
-    !Object.entries({ ...base.table.text, ...tokenizer }).every(([key, value]) =>
-      isDeepStrictEqual(value, Reflect.get(base.table.text ?? {}, key)),
-    )
-  )
+  if (!isDeepStrictEqual({ ...base.table.text, ...tokenizerSettings(text) }, base.table.text ?? {}))
     throw cannotExport(`${from} has another tokenizer`, 'that of training', 'other settings', 'name the right model with --base')
 
   const plain = merge(trained)
   const outputs = plain.model.parameters.find(({ name }) => name === 'head.weight')?.shape[0]
   const facts = { padding: text?.padding, isPretrained: true }
   const expected = [base.model, ...(outputs === undefined ? [] : [replaceHead(base, outputs, 1, facts).model])]
-  if (!expected.some((model) => formOf(model) === formOf(plain.model)))
+  const asTrained = (model: Model): Model => (text?.secondColumn === undefined ? model : withTokenTypes(model, text))
+  if (!expected.some((model) => formOf(asTrained(model)) === formOf(plain.model)))
     throw cannotExport(
       `the layers differ from those of ${from}`,
       'the same, except for the head',

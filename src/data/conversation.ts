@@ -1,0 +1,84 @@
+/** A conversation is a list of messages. Tables, blocks and requests carry it as its JSON, so it is a text like any other. */
+import { DataError } from '../base/errors.ts'
+import { objectIn } from '../base/files/object-in.ts'
+import { kinds } from '../base/option-checks.ts'
+import { faultText } from '../base/text/fault-text.ts'
+import { excerpt } from './files/file-fault.ts'
+import { jsonOf, textOf } from './tables/columns.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** A chat template may read further fields, such as `tool_calls`. */
+export interface Message extends Fields {
+  readonly role: string
+  readonly content: string
+}
+
+export interface Conversation {
+  readonly messages: readonly Message[]
+  /** The descriptions of the functions that the model may call. */
+  readonly tools?: unknown
+}
+
+/** Whether a value is a list of objects with a role, of which some have a content. */
+export function isMessages(value: unknown): value is readonly Fields[] {
+  return Array.isArray(value) && value.every((each) => typeof each?.role === 'string') && value.some((each) => 'content' in each)
+}
+
+/** Whether a value that could be a list of rows is a single conversation. */
+export const isConversation = (value: unknown): boolean => isMessages(value) || isMessages((value as Fields | null)?.['messages'])
+
+/** Whether a text of the column `messages` is meant as a conversation, even if it cannot be read. */
+export const startsAsMessages = (text: string): boolean => /^\s*(\[\s*[{\]]|\{"messages")/.test(text)
+
+/**
+ * The cell of a prompt as a text.
+ * @param tools - The cell of the column `tools`, which applies only to a conversation
+ * @throws {DataError} for a list or an object that is no conversation
+ */
+export function promptText(cell: unknown, column: string | undefined, tools: unknown, row: number): string {
+  const text = textOf(cell)
+  const conversation = conversationIn(text, row)
+  if (conversation) return tools ? jsonOf({ ...conversation, tools: toolsIn(tools, row) }) : text
+  const isNested = Array.isArray(cell) || (kinds.object.fits(cell) && !ArrayBuffer.isView(cell))
+  if (isNested || (column === 'messages' && startsAsMessages(text))) throw unreadableMessages(text, row)
+  return text
+}
+
+export function unreadableMessages(text: string, row: number): DataError {
+  const expected = 'JSON such as [{"role": "user", "content": "Hello"}]'
+  const fix = 'give each message a role and a content; in Python, write lists with json.dumps'
+  return new DataError(faultText('text: the messages cannot be read', expected, `${excerpt(text)} in row ${row}`, fix), { row })
+}
+
+function toolsIn(cell: unknown, row: number): unknown {
+  const tools = typeof cell === 'string' ? objectIn(cell) : cell
+  if (Array.isArray(tools)) return tools
+  const got = `${excerpt(textOf(cell))} in row ${row}`
+  throw new DataError(faultText('text: the tools cannot be read', 'a list in JSON', got, 'correct or remove that column'), { row })
+}
+
+/** The conversation whose JSON a text is. Undefined for any other text. @throws {DataError} if a message has an image or a sound */
+export function conversationIn(text: string, row: number): Conversation | undefined {
+  const value: unknown = startsAsMessages(text) ? objectIn(text) : undefined
+  if (!isConversation(value)) return undefined
+  const { messages, tools } = withoutNulls(isMessages(value) ? { messages: value } : value) as Conversation
+  return { messages: messages.map((message) => ({ ...message, content: contentOf(message.content, row) })), tools }
+}
+
+/** Parquet gives each message the fields of all others, with null. But templates test whether a message has a field. */
+function withoutNulls(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutNulls)
+  if (!kinds.object.fits(value)) return value
+  const fields = Object.entries(value as Fields).filter(([, each]) => each !== null)
+  return Object.fromEntries(fields.map(([name, each]) => [name, withoutNulls(each)]))
+}
+
+/** A content may also be a list of parts, such as `[{ type: 'text', text: 'Hello' }]`. */
+function contentOf(content: unknown, row: number): string {
+  if (!Array.isArray(content) || !content.every((part) => typeof part?.type === 'string')) return textOf(content)
+  const other = content.find((part) => typeof part.text !== 'string')
+  if (!other) return content.map((part) => part.text).join('')
+  const got = `${excerpt(other.type)} in row ${row}`
+  throw new DataError(faultText('text: a message cannot be read', 'only parts with text', got, 'remove the other parts'), { row })
+}

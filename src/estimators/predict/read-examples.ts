@@ -1,0 +1,96 @@
+/** Reads prompts and answers from a file. The readers of datasets would trim them, and take an answer such as `None` for a missing value. */
+import { basename } from 'node:path'
+import { DataError } from '../../base/errors.ts'
+import { faultText, shownText } from '../../base/text/fault-text.ts'
+import { counted, joinWords } from '../../base/text/format.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { isTextFile } from '../../data/files/text-file.ts'
+import { makeDataset } from '../../data/make-dataset.ts'
+import { findReader } from '../../data/readers/find-reader.ts'
+import { columnIndex } from '../../data/readers/table-columns.ts'
+import { cellRecords } from '../../data/tables/cell-records.ts'
+import { textOf } from '../../data/tables/columns.ts'
+import { conversationIn, promptText, unreadableMessages } from '../../data/conversation.ts'
+import { cached } from '../../nn/cached.ts'
+import { inWhole } from '../../nn/inference/read-rows.ts'
+import type { TextJSON } from '../../nn/onnx/metadata.ts'
+import { chooseColumns } from '../../nn/pretrained/chat/choose-columns.ts'
+import { noAnswer } from '../../nn/pretrained/chat/example-tokens.ts'
+import type { ExampleColumns } from '../../nn/pretrained/chat/find-examples.ts'
+import type { FileReading } from './file-reading.ts'
+import { openTable } from './text-blocks.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+
+export interface ExampleReading extends FileReading {
+  /** Whether a file without answers is an error. */
+  readonly isRequired: boolean
+  readonly ignore?: readonly (string | number)[] | undefined
+  /** Read only the first rows. */
+  readonly rows?: number | undefined
+  readonly note: (line: string) => void
+}
+
+/**
+ * @param known - The columns that the model has learned from
+ * @returns the rows that have an answer, with all columns as categories. Undefined if the file has no prompts and answers
+ * @throws {DataError} naming a row that cannot be read
+ */
+export async function readExamples(
+  path: string,
+  known: Pick<TextJSON, 'column' | 'answerColumn'>,
+  reading: ExampleReading,
+): Promise<{ readonly rows: Dataset; readonly columns: ExampleColumns } | undefined> {
+  const { isRequired, ignore = [], rows: most = Number.POSITIVE_INFINITY, note } = reading
+  if (!isRequired && (isTextFile(path) || !tableFormats.includes((await findReader(path)).id))) return undefined
+  // Only columns that are given by number may lack a header.
+  const text = reading.text ?? (isRequired ? (reading.target ?? 'prompt') : undefined)
+  const { names: all, options } = await openTable(path, { ...reading, text, trainedOn: known.column, isPrompt: true, note() {} })
+  const ignored = ignore.map((column) => all[columnIndex('--ignore', column, all.length, all)])
+  const names = all.filter((name) => !ignored.includes(name))
+
+  let columns: ExampleColumns | undefined
+  const cells: string[][] = []
+  let row = 0
+  for await (const record of cellRecords(path, options, { needed: names })) {
+    columns ??= chooseColumns(all, reading, known, (name) => textOf(record[name]))
+    if (!columns || (!isRequired && Object.values(columns).some((name) => ignored.includes(name)))) return undefined
+    try {
+      if (hasAnswer(record, columns, row)) cells.push(names.map((name) => cellText(record[name])))
+    } catch (error) {
+      throw inWhole(error, 0, path)
+    }
+    if (++row >= most) break
+  }
+  const file = basename(path)
+  if (!columns || cells.length === 0)
+    throw new DataError(faultText(`text: ${file} has no answers`, 'at least one', 'none', 'check --target and --ignore'))
+  const used = Object.values(columns)
+  if (cells.length < row) note(shownText(`${file}: leaving out ${counted(row - cells.length, 'row')} without an answer`))
+  if (names.some((name) => !used.includes(name) && name !== 'tools')) note(shownText(`the model reads only ${joinWords(used)} of ${file}`))
+  return { rows: asCategories(file, names, cells), columns }
+}
+
+const tableFormats = ['csv', 'tsv', 'xlsx', 'json', 'parquet', 'arrow']
+
+const cellText = (cell: unknown): string => (Number.isNaN(cell) ? '' : textOf(cell))
+
+/** The rows are checked here, because they have other numbers once some are held out. */
+function hasAnswer(record: Fields, { column, answerColumn }: ExampleColumns, row: number): boolean {
+  const prompt = promptText(record[column], column, record['tools'], row)
+  if (answerColumn !== undefined) return cellText(record[answerColumn]).trim() !== ''
+  if (prompt === '') return false
+  const roles = conversationIn(prompt, row)?.messages.map(({ role }) => role)
+  if (!roles) throw unreadableMessages(prompt, row)
+  if (roles.includes('assistant', 1)) return true
+  const unknown = roles.filter((role) => !['system', 'user', 'assistant'].includes(role))
+  if (unknown.length > 0) throw noAnswer(`the role ${unknown.at(-1)}`, row)
+  return false
+}
+
+function asCategories(name: string, featureNames: readonly string[], rows: readonly (readonly string[])[]): Dataset {
+  const codes = featureNames.map(() => new Map<string, number>())
+  const values = Float32Array.from(rows.flatMap((row) => row.map((text, at) => cached(codes[at], text, () => codes[at].size))))
+  const features = { dtype: 'float32', shape: [rows.length, featureNames.length], values } as const
+  return makeDataset({ name, features, featureNames, categories: codes.map((known) => [...known.keys()]) })
+}

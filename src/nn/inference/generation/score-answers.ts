@@ -1,0 +1,43 @@
+import { present } from '../../../base/present.ts'
+import { conversationIn } from '../../../data/conversation.ts'
+import { bleuScore } from '../../../data/metrics/bleu.ts'
+import { cached } from '../../cached.ts'
+import type { Example } from '../../pretrained/chat/example-tokens.ts'
+import { type Answerer, answerBlock, notesFor } from '../answerer.ts'
+import type { ScoreOptions } from './score-tokens.ts'
+
+/** The progress moves after this many prompts. */
+const blockRows = 64
+
+/**
+ * Answers each prompt once, with greedy decoding. The rows with the same prompt are its references.
+ * @returns BLEU in lower case, the share of the prompts whose answer equals a reference, and the answer for each row
+ */
+export async function scoreAnswers(model: Answerer, examples: readonly Example[], { intraOpThreads, signal, onProgress }: ScoreOptions) {
+  const pairs = examples.map(withPlainAnswer)
+  const references = new Map<string, string[]>()
+  // BLEU takes no empty reference, which a call of a tool has.
+  for (const { prompt, answer } of pairs) cached(references, prompt, () => []).push(answer.trim() || ' ')
+  const prompts = [...references.keys()]
+  const answers = new Map<string, string>()
+  const network = { temperature: 0, intraOpThreads, ...present({ signal }) }
+  for (let start = 0; start < prompts.length; start += blockRows) {
+    const values = prompts.slice(start, start + blockRows)
+    const { texts = [] } = await answerBlock(model, { rows: values.length, values }, { network }, notesFor(model))
+    for (const [at, text] of texts.entries()) answers.set(values[at]!, text.trim() || ' ')
+    onProgress?.({ done: answers.size, total: prompts.length })
+  }
+  return {
+    bleu: bleuScore([...references.values()], [...answers.values()], { lowercase: true }),
+    exactMatch: prompts.filter((prompt) => references.get(prompt)!.includes(answers.get(prompt)!)).length / prompts.length,
+    answers: pairs.map(({ prompt }) => answers.get(prompt)!.trim()),
+  }
+}
+
+/** Of a conversation, only the last answer is generated. */
+function withPlainAnswer({ prompt, answer }: Example, row: number): { readonly prompt: string; readonly answer: string } {
+  if (answer !== undefined) return { prompt, answer: conversationIn(answer, row)?.messages[0]?.content ?? answer }
+  const { messages, tools } = conversationIn(prompt, row)!
+  const last = messages.findLastIndex(({ role }) => role === 'assistant')
+  return { prompt: JSON.stringify({ messages: messages.slice(0, last), tools }), answer: messages[last]!.content }
+}

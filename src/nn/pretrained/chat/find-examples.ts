@@ -1,0 +1,70 @@
+/** Finds the prompts and the answers among the columns of a table. */
+import { promptText, startsAsMessages } from '../../../data/conversation.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import type { TextJSON } from '../../onnx/metadata.ts'
+import { textsOf } from '../text-rows.ts'
+import { chatOf } from './chat-template.ts'
+import { type Example, hasMessages } from './example-tokens.ts'
+import { generates } from '../../inference/generation/generates.ts'
+
+/** Without `answerColumn`, the column has whole conversations. */
+export interface ExampleColumns {
+  readonly column: string
+  readonly answerColumn?: string
+}
+
+/**
+ * The columns that a model has learned from, or else those with the usual names.
+ * @param firstOf - Returns the first text of a column
+ * @returns undefined if the table has only running text
+ */
+export function exampleColumns(
+  names: readonly string[],
+  { column, answerColumn }: Pick<TextJSON, 'column' | 'answerColumn'>,
+  firstOf: (name: string) => string,
+): ExampleColumns | undefined {
+  const has = (name: string | undefined): name is string => name !== undefined && names.includes(name)
+  if (has(column) && has(answerColumn)) return { column, answerColumn }
+  if (has(column) && answerColumn === undefined) {
+    const first = firstOf(column)
+    return (column === 'messages' ? startsAsMessages(first) : hasMessages({ prompt: first }, 0)) ? { column } : undefined
+  }
+  if (has('messages') && startsAsMessages(firstOf('messages'))) return { column: 'messages' }
+  return has('prompt') && has('completion') ? { column: 'prompt', answerColumn: 'completion' } : undefined
+}
+
+/** {@link exampleColumns} of a dataset. Its target counts as a column, because readers take the last one for it. */
+export function columnsOfExamples(rows: Dataset, text: TextJSON): ExampleColumns | undefined {
+  const names = [...(rows.featureNames ?? []), ...(rows.targetName === undefined ? [] : [rows.targetName])]
+  return exampleColumns(names, text, (name) => columnTexts(rows, name)[0] ?? '')
+}
+
+/** Whether the model writes text, and the rows have answers and no other target. */
+export function learnsAnswers(trained: Parameters<typeof generates>[0], rows: Dataset): boolean {
+  const columns = generates(trained) ? columnsOfExamples(rows, trained.table.text!) : undefined
+  return columns !== undefined && (rows.target === undefined || Object.values(columns).includes(rows.targetName))
+}
+
+function columnTexts(rows: Dataset, name: string): readonly string[] {
+  const { target, targetName, classes } = rows
+  if (!target || name !== targetName) return textsOf(rows, name).texts
+  // Seven digits give back the text of a float32.
+  const numberText = (value: number): string => String(target.dtype === 'float32' && value % 1 ? Number(value.toPrecision(7)) : value)
+  return Array.from(target.values, (value) => (classes ? (classes[value] ?? '') : numberText(value)))
+}
+
+export function examplesOf(rows: Dataset, { column, answerColumn }: ExampleColumns): Example[] {
+  const answers = answerColumn === undefined ? undefined : columnTexts(rows, answerColumn)
+  const tools = rows.featureNames?.includes('tools') ? columnTexts(rows, 'tools') : []
+  return columnTexts(rows, column).map((cell, row) => ({ prompt: promptText(cell, column, tools[row], row), answer: answers?.[row] }))
+}
+
+/** The settings of a model that learns from these columns. @param isChat - Whether they have messages, which need a template */
+export function answeringText(text: TextJSON, columns: ExampleColumns, isChat = false): TextJSON {
+  return { ...continuingText(text, undefined), ...columns, answers: true, ...(isChat && !text.source && { chat: chatOf(text) }) }
+}
+
+/** The settings of a model that learns running text. */
+export function continuingText({ answers: _, answerColumn: __, ...text }: TextJSON, column: string | undefined): TextJSON {
+  return { ...text, ...(column !== undefined && { column }) }
+}
