@@ -147,6 +147,20 @@ def functions():
                layer=nn.Conv2d(3, 4, 3, padding=1, padding_mode='reflect'))
 
 
+def lengths():
+    """Its stochastic depth practically always keeps a row, so that the steps can be compared."""
+    def compute(m, x):
+        y, padding = m.rnn(x)[0], x[..., 0] > 1.5
+        encoded = m.enc(y, src_key_padding_mask=padding)
+        length = (~padding).sum(1)
+        kept = (0.9999999 + torch.rand((x.shape[0], 1, 1))).floor()
+        return torch.cat([(encoded * kept).sum(1) / length[:, None], m.emb(length // 2), m.emb(length % 3), m.bi(y[:, 0], y[:, 1]), y.sigmoid().prod(1),
+                          torch.nan_to_num(y[:, 0]), y[:, 0].clamp(max=y[:, 1]), m.cell(y[:, 0])[0], y.var(2)], 1)
+
+    return Own(compute, rnn=nn.RNN(5, 4, batch_first=True), enc=nn.TransformerEncoderLayer(4, 2, 6, 0.0, batch_first=True), emb=nn.Embedding(7, 2),
+               bi=nn.Bilinear(4, 4, 2), cell=nn.LSTMCell(4, 3))
+
+
 def detached():
     return Own(lambda m, x: m.layer(x) * m.layer(x).detach() * m.layer.bias.detach(), layer=nn.Linear(5, 3))
 
@@ -211,6 +225,7 @@ ARCHITECTURES = {
     'dropout-training': lambda: (chain(nn.Linear(5, 8), nn.Dropout(0.5), nn.Dropout1d(0.25), nn.TransformerEncoderLayer(8, 2, 12, batch_first=True)), dict(x=floats(6, 5))),
     'indexing': lambda: (indexing(), dict(x=floats(6, 5))),
     'functions': lambda: (functions(), dict(x=floats(3, 4, 4))),
+    'lengths-training': lambda: (lengths(), dict(x=floats(3, 5))),
     'detached': lambda: (detached(), dict(x=floats(5))),
     'twins-fresh': lambda: (twins(), dict(x=floats(6, 5))),
     'losses': lambda: (Losses(), labelled()),

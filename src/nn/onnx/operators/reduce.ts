@@ -46,6 +46,16 @@ const logSumExp: Reader = (step) => {
   )(step)
 }
 
+/** Multiplies the two halves of a dimension until it has one element. */
+function productAlong(step: Step, x: Value, dim: number): Value {
+  const size = x.shape[dim]!
+  if (isBatchDim(size)) throw step.fault('mixes the rows of a batch', 'another axis', dim)
+  if (size === 1) return x
+  const half = Math.floor(size / 2)
+  const pairs = productAlong(step, step.add('mul', [step.slice(x, dim, 0, half), step.slice(x, dim, half, 2 * half)], {}), dim)
+  return size % 2 === 0 ? pairs : step.add('mul', [pairs, step.slice(x, dim, size - 1, size)], {})
+}
+
 /** Readers of the reductions, by operator. */
 export const reductions: Readonly<Record<string, Reader>> = {
   ReduceSum: alsoForIntegers(reduction('reduceSum'), 1),
@@ -53,6 +63,8 @@ export const reductions: Readonly<Record<string, Reader>> = {
   ReduceMax: alsoForIntegers(reduction('reduceMax'), 1),
   ReduceMin: alsoForIntegers(reduction('reduceMax', negative, negative), 1),
   ReduceLogSumExp: logSumExp,
+  // The sum only removes the dimensions, which have one element by then.
+  ReduceProd: reduction('reduceSum', (step, x) => dimsOf(step, x.shape.length).reduce((value, dim) => productAlong(step, value, dim), x)),
   ReduceSumSquare: reduction('reduceSum', (step, x) => step.add('square', [x], {})),
   ReduceL1: reduction('reduceSum', (step, x) => step.add('abs', [x], {})),
   ReduceL2: reduction(

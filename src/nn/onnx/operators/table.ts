@@ -47,6 +47,7 @@ export const readers: Readonly<Record<string, Reader>> = {
   Not: arithmetic.not,
   And: arithmetic.and,
   Where: arithmetic.where,
+  IsInf: arithmetic.isInf,
   IsNaN: arithmetic.isNan,
   CumSum: alsoForIntegers(cumSum, 1),
   Cast: arithmetic.cast,
