@@ -11,11 +11,10 @@ export interface Usage {
   readonly stdout: string
 }
 
-const sampleMs = 50
 const ticksPerSecond = 100
 
 /** Runs a command to its end. Needs Linux. @throws {Error} with its last line if it fails */
-export async function measure(command: string, args: readonly string[]): Promise<Usage> {
+export async function measure(command: string, args: readonly string[], sampleMs = 50): Promise<Usage> {
   const [cpuBefore, started] = [childSeconds(), performance.now()]
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
   const printed = { stdout: '', stderr: '' }

@@ -8,6 +8,8 @@ import { fabricRequirements } from 'tutti/fabric'
 import { measure } from './measure.ts'
 
 const MiB = 2 ** 20
+/** Frequent samples of so many threads would slow the run down. */
+const sampleMs = 500
 
 const full = { size: { width: 2048, layers: 10, heads: 16, vocabulary: 2048 }, workers: [8, 6], neededBytes: 14e9 }
 const small = { size: { width: 1024, layers: 2, heads: 8, vocabulary: 1024 }, workers: [3, 2], neededBytes: 2e9 }
@@ -23,7 +25,7 @@ export async function* run({ quick, dir, log }: BenchContext): AsyncGenerator<Be
       const where = `${round > 0 ? 'resumed ' : ''}on ${workers} processes`
       log(`size: a split transformer, ${where}`)
       const options = { size, workers, out, until: { steps: 2 + round }, ...(round > 0 && { resume: out }) }
-      const { stdout, peakMiB } = await measure(process.execPath, [join(dir, 'train-split.mjs'), JSON.stringify(options)])
+      const { stdout, peakMiB } = await measure(process.execPath, [join(dir, 'train-split.mjs'), JSON.stringify(options)], sampleMs)
       const { numParameters, driverMiB } = JSON.parse(stdout) as { numParameters: number; driverMiB: number }
       const { config, ranks, summary } = readRun(out)
       const title = `split transformer, ${Math.round(numParameters / 1e6)}M parameters, ${where}`
