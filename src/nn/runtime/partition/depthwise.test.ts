@@ -31,7 +31,7 @@ test.skipIf(!hasLibrary())('wide depthwise filters get the gradients of the refe
     await executable.bind(Object.fromEntries([...inputs, ...outputs])).run()
     const expected = evaluate(graph, Object.fromEntries(inputs))
     for (const [name, got] of outputs) {
-      const errors = got.map((value, i) => Math.abs(value - expected[name][i]))
+      const errors = got.map((value, i) => Math.abs(value - expected[name]![i]!))
       expect(Math.max(...errors), name).toBeLessThan(1e-4 * Math.max(...got.map(Math.abs)))
     }
   })
