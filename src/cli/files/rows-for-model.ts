@@ -1,12 +1,16 @@
 /** Decides which columns or arrays of the user's file are the inputs and the targets of a network. */
 import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { readFile } from '../../data/readers/read-file.ts'
+import { ignoredTarget } from '../../data/rows/unlabelled.ts'
 import { usualLabels } from '../../data/readers/numpy-archive.ts'
 import { arrayShapes } from '../../data/readers/numpy.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { columnNames } from '../../estimators/predict/kept-columns.ts'
 import { hasOwnLoss } from '../../nn/forms.ts'
-import { elementCount } from '../../nn/graph/graph.ts'
+import { elementCount, elementsPerSample, outputNamed } from '../../nn/graph/graph.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { joinedParts } from '../../nn/join-inputs.ts'
 import { arrayNamed, type ArrayShapes, inputArrays, namedInputs, requireArrays } from '../../nn/inference/match-arrays.ts'
@@ -17,8 +21,9 @@ import type { FileSettings } from './load-data.ts'
 type Settings = FileSettings & Pick<RunSettings, 'loss'>
 
 /** `--task values` rules out that targets of 0 and 1 are labels. */
-export function askedLoss({ loss, task, target }: RunSettings): RunSettings['loss'] {
-  return loss ?? (task === 'values' && target?.includes(',') ? 'mean-squared-error' : undefined)
+export function askedLoss({ loss, task }: RunSettings, { target }: Dataset, trained?: TrainedModel): RunSettings['loss'] {
+  const areValues = task === 'values' && target && rowLength(target) > 1 && !(trained && hasOwnLoss(trained.model))
+  return loss ?? (areValues ? 'mean-squared-error' : undefined)
 }
 
 /** Reads `--target a,b` as several targets, unless one column has that name. @param path - The local file */
@@ -53,10 +58,20 @@ export async function readingFor(trained: TrainedModel, path: string, given: Set
   }
   if (labels === undefined) return { ...settings, inputs }
   // The labels of PyTorch are the numbers of the outputs. Other classes are found in the file, and get a new head.
-  const isFromPyTorch = settings.loss !== undefined || parts.length > 1 || model.stateDict !== undefined
-  const keepsNumbers = elementCount(arrays.get(labels)!.slice(1)) > 1 || (isFromPyTorch && !table.classes && settings.task !== 'classes')
-  if (keepsNumbers) return { ...others, inputs, targets: [labels] }
+  const mayBeNumbered = !table.classes && settings.task !== 'classes'
+  const isFromPyTorch = parts.length > 1 || model.stateDict !== undefined
+  const isNumbered = async () => settings.loss !== undefined || (isFromPyTorch && (await numbersOutputs(trained, path, labels)))
+  if (elementCount(arrays.get(labels)!.slice(1)) > 1 || (mayBeNumbered && (await isNumbered())))
+    return { ...(settings.loss === 'cross-entropy' && { task: 'classes' }), ...others, inputs, targets: [labels] }
   return { ...settings, inputs, ...(labels !== usualLabels([...arrays.keys()]) && { target: labels }) }
+}
+
+/** Whether an array with one label for each row fits the last layer. A single output takes any numbers. */
+async function numbersOutputs({ model }: TrainedModel, path: string, labels: string): Promise<boolean> {
+  const outputs = elementsPerSample(outputNamed(model.graph, 'output').shape)
+  if (outputs === 1) return true
+  const { target } = await readFile(path, { inputs: [labels], targets: [labels] })
+  return target?.dtype === 'int32' && target.values.every((label) => label === ignoredTarget || (label >= 0 && label < outputs))
 }
 
 /** An array with a usual name for labels, or the only one that is no input. */

@@ -10,11 +10,12 @@ import { defaultLoss } from '../../run/prepare/objective.ts'
 
 type Loss = NonNullable<TrainSpec['loss']>
 
-/** Several targets that are all 0 or 1 are labels. @param asked - The loss that the user named */
+/** Several targets, or integers without classes, are labels if they are all 0 or 1. @param asked - The loss that the user named */
 export function chooseObjective(model: TrainSpec['model'] | undefined, rows: Dataset, asked?: Loss): { loss: Loss; metric?: 'f1' } {
   const usual = defaultLoss(model, rows)
   const hasSeveral = rows.target !== undefined && rowLength(rows.target) > 1
-  const loss = asked ?? (usual === 'mean-squared-error' && hasSeveral && hasOnlyFlags(rows) ? 'binary-cross-entropy' : usual)
+  const mayBeLabels = hasSeveral || rows.target?.dtype === 'int32'
+  const loss = asked ?? (usual === 'mean-squared-error' && mayBeLabels && hasOnlyFlags(rows) ? 'binary-cross-entropy' : usual)
   return loss === 'binary-cross-entropy' && hasSeveral ? { loss, metric: 'f1' } : { loss }
 }
 

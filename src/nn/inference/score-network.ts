@@ -1,5 +1,5 @@
 import { throwIfAborted } from '../../base/abort.ts'
-import { arrayConstructor } from '../../base/memory/dtype.ts'
+import { arrayConstructor, type F32 } from '../../base/memory/dtype.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { blocks } from '../../data/rows/blocks.ts'
 import { unlabelled } from '../../data/rows/unlabelled.ts'
@@ -7,7 +7,6 @@ import { compileByLength } from '../compile-by-length.ts'
 import { parameterPrefix } from '../graph/graph.ts'
 import type { LossName } from '../losses.ts'
 import { type MetricName, metricOf } from '../metrics.ts'
-import type { Buffers } from '../runtime/executable.ts'
 import { evaluationGraph } from '../training-graph.ts'
 import { rowForm } from './model-rows.ts'
 import type { TrainedModel } from './trained-model.ts'
@@ -25,9 +24,9 @@ export async function scoreNetwork(
   const arrays = Object.fromEntries(
     [...executable.inputs, ...executable.outputs].map(({ name, dtype, length }) => [
       name,
-      name.startsWith(parameterPrefix) ? values[name.slice(parameterPrefix.length)] : new (arrayConstructor(dtype))(length),
+      name.startsWith(parameterPrefix) ? (values[name.slice(parameterPrefix.length)] as F32) : new (arrayConstructor(dtype))(length),
     ]),
-  ) as Buffers
+  )
   const bound = executable.bind(arrays)
   // The last batch repeats its rows, so that the rows without weight are valid, too.
   const fill = (name: string, given: ArrayLike<number>): void =>

@@ -49,7 +49,7 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
   const options = {
     ...present({ seed, adapt, freeze, system }),
     until: present({ steps, epochs }),
-    train: present({ globalBatchSize, loss: askedLoss(settings) }),
+    train: present({ globalBatchSize, loss: askedLoss(settings, rows, given) }),
     findsNoAnswers: !pairs,
   }
   const made = fineTuningWorkload(await withTestRows(rows, settings), given, ownWorkloadId(settings), options)

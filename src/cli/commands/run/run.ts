@@ -293,16 +293,18 @@ async function loadOwn(settings: RunSettings, system: AnySystem | undefined, out
   const { data: path = '', seed } = settings
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
   const { askedLoss, withSeveralTargets } = await import('../../files/rows-for-model.ts')
-  const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system, loss: askedLoss(settings) }
+  const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
+  const workloadOf = async (rows: Dataset) =>
+    tableWorkload(await withTestRows(rows, settings), { ...options, loss: askedLoss(settings, rows) })
   const unlabelled = learnsFromUnlabelled(system) ? 'keep' : 'drop'
   const fixesColumns = typeof options.model !== 'string'
   const targets = await withSeveralTargets(await pathOfTable(path, settings, output), settings)
   const reading = { ...targets, unlabelled, fixesColumns, readBy: settings, usedColumns: [] } as const
   const read = await readFeatures(path, reading, output, async (sample, factor) => {
-    const { workload, data } = tableWorkload(await withTestRows(sample, settings), options)
+    const { workload, data } = await workloadOf(sample)
     return check(workload, data, factor)
   })
-  const { workload, data } = tableWorkload(await withTestRows(read, settings), options)
+  const { workload, data } = await workloadOf(read)
   await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
   const { extremeValueWarnings } = await import('../../../estimators/trust/extreme-values.ts')
   for (const warning of extremeValueWarnings(read)) output.note(warningText(warning))
