@@ -48,7 +48,7 @@ export function learnsAnswers(trained: Parameters<typeof generates>[0], rows: Da
 function columnTexts(rows: Dataset, name: string): readonly string[] {
   const { target, targetName, classes } = rows
   if (!target || name !== targetName) return textsOf(rows, name).texts
-  // Seven digits give back the text of a float32.
+  // A float32 has seven reliable digits.
   const numberText = (value: number): string => String(target.dtype === 'float32' && value % 1 ? Number(value.toPrecision(7)) : value)
   return Array.from(target.values, (value) => (classes ? (classes[value] ?? '') : numberText(value)))
 }
