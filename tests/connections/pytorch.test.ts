@@ -10,6 +10,8 @@ import { installed } from './programs.ts'
 const cwd = tempFolder('pytorch')
 const python = installed('transformers/bin/python')
 
+const hasLearnedStatistics = 'assert model.head[0].running_mean.any() and (model.head[0].running_var < 0.5).all()'
+
 /** Python starts the commands, so that it imports PyTorch only once. */
 function asPython(command: string): string {
   const words = [process.execPath, join(root, 'dist/cli/main.js'), ...command.split(' ').slice(1)]
@@ -20,7 +22,7 @@ it.skipIf(!python)('a PyTorch model learns on two workers, and its weights load 
   const blocks = blocksOf(pages.find(({ path }) => path === 'docs/how-to/pytorch.md')!)
   const lines = blocks.flatMap(({ language, code }) => (language === 'python' ? code : commandLines(code).map(asPython)))
   const env = { ...process.env, OMP_NUM_THREADS: '1' }
-  const { stdout, stderr } = await promisify(execFile)(python!, ['-c', ['import subprocess', ...lines].join('\n')], { cwd, env })
+  const { stdout, stderr } = await promisify(execFile)(python!, ['-c', ['import subprocess', ...lines, hasLearnedStatistics].join('\n')], { cwd, env })
   expect(stderr).not.toMatch(/^warning: .*(PyTorch|ONNX)/m)
   expect(Number(/accuracy ([\d.]+)\n$/.exec(stdout)?.[1])).toBeGreaterThan(0.95)
 })

@@ -59,19 +59,24 @@ export async function readingFor(trained: TrainedModel, path: string, given: Set
   if (labels === undefined) return { ...settings, inputs }
   // The labels of PyTorch are the numbers of the outputs. Other classes are found in the file, and get a new head.
   const mayBeNumbered = !table.classes && settings.task !== 'classes'
-  const isFromPyTorch = parts.length > 1 || model.stateDict !== undefined
+  const isFromPyTorch = (inputs?.length ?? 0) > 1 || model.stateDict?.tensors !== undefined
   const isNumbered = async () => settings.loss !== undefined || (isFromPyTorch && (await numbersOutputs(trained, path, labels)))
   if (elementCount(arrays.get(labels)!.slice(1)) > 1 || (mayBeNumbered && (await isNumbered())))
     return { ...(settings.loss === 'cross-entropy' && { task: 'classes' }), ...others, inputs, targets: [labels] }
   return { ...settings, inputs, ...(labels !== usualLabels([...arrays.keys()]) && { target: labels }) }
 }
 
-/** Whether an array with one label for each row fits the last layer. A single output takes any numbers. */
+/**
+ * Whether an array with one label for each row fits the last layer. A single output takes values, or 0 and 1. Labels that reach less than
+ * half of the outputs belong to another task.
+ */
 async function numbersOutputs({ model }: TrainedModel, path: string, labels: string): Promise<boolean> {
   const outputs = elementsPerSample(outputNamed(model.graph, 'output').shape)
-  if (outputs === 1) return true
   const { target } = await readFile(path, { inputs: [labels], targets: [labels] })
-  return target?.dtype === 'int32' && target.values.every((label) => label === ignoredTarget || (label >= 0 && label < outputs))
+  if (target?.dtype !== 'int32') return outputs === 1
+  const numClasses = Math.max(2, outputs)
+  const counted = target.values.filter((label) => label !== ignoredTarget)
+  return counted.every((label) => label >= 0 && label < numClasses) && counted.some((label) => 2 * (label + 1) > numClasses)
 }
 
 /** An array with a usual name for labels, or the only one that is no input. */

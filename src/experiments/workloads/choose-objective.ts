@@ -27,7 +27,7 @@ function hasOnlyFlags({ target }: Dataset): boolean {
 /** Whether the last layer of a model was made for such targets, although it has no names for them. */
 export function wasMadeFor(
   { model, table }: TrainedModel,
-  { target, classes, targetNames }: Dataset,
+  { target, classes, targetNames, featureNames }: Dataset,
   loss: Loss,
   isAsked: boolean,
 ): boolean {
@@ -40,5 +40,7 @@ export function wasMadeFor(
   if (table.classes || table.origin) return false
   // A new head has one row of outputs, so it cannot predict positions or pixels.
   if (shape.length > 2 && rowLength(target) > 1) return true
-  return fits && (isAsked || loss === 'binary-cross-entropy' || model.stateDict !== undefined)
+  // The values in a table have any unit, so they need a head that scales them.
+  const isAsInPyTorch = model.stateDict?.tensors !== undefined && (classes !== undefined || featureNames === undefined)
+  return fits && (isAsked || loss === 'binary-cross-entropy' || isAsInPyTorch)
 }

@@ -48,7 +48,7 @@ export function fineTuningWorkload(
       : withHead(given, data, objective.loss, seed)
   // The statistics of a few small batches are far worse than those that a batch norm has learned.
   const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))
-  const patterns = [...statistics, ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern))]
+  const patterns = [...(isOwnModule(given) ? [] : statistics), ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern))]
   const frozen = patterns.length === 0 ? headed : headed.freeze(patterns)
   const model = adapt === undefined ? frozen : frozen.adapt({ rank: adapt, seed })
 
@@ -94,14 +94,23 @@ function unitsOf({ model }: TrainedModel): (readonly number[])[] {
   return model.graph.nodes.flatMap((node) => (node.op === 'constant' && node.layer === unitsLayer ? [node.attrs.values] : []))
 }
 
-function bodyOf({ model }: TrainedModel): string[] {
-  return model.parameters.map(({ name }) => name).filter((name) => !isOfHead(name))
+/** The user's PyTorch module may never have been trained, so it updates its statistics as it does there. */
+const isOwnModule = ({ model, origin }: TrainedModel): boolean => model.stateDict?.tensors !== undefined && !origin
+
+/** The head of a PyTorch module is its last layer, whatever its name. */
+function bodyOf(trained: TrainedModel): string[] {
+  const { parameters, graph } = trained.model
+  const last = isOwnModule(trained) ? graph.nodes.findLast(({ op }) => op === 'matmul' || op === 'conv')?.layer : undefined
+  const ofLast = last === undefined ? [] : [`${last}.weight`, `${last}.bias`]
+  return parameters.map(({ name }) => name).filter((name) => !isOfHead(name) && !ofLast.includes(name))
 }
 
 /** The fewer pretrained values are trained, the higher the rate can be. */
-function learningRateOf({ model, table }: TrainedModel): number {
+function learningRateOf(given: TrainedModel): number {
+  const { model, table } = given
+  const body = new Set(bodyOf(given))
   const { learningRates: rates, largeModel } = ownDefaults.fineTuning
-  const trained = model.parameters.filter(({ name, update = 'optimizer' }) => update === 'optimizer' && !isOfHead(name))
+  const trained = model.parameters.filter(({ name, update = 'optimizer' }) => update === 'optimizer' && body.has(name))
   if (trained.length === 0) return rates.head
   if (trained.every(({ name }) => name.includes('.adapter.'))) return rates.adapters
   if (model.graph.nodes.some(({ op }) => op === 'batchNorm')) return rates.resnet

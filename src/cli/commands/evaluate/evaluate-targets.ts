@@ -5,7 +5,11 @@ import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { faultText, listed, shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
+import { usualLabels } from '../../../data/readers/numpy-archive.ts'
+import { arrayShapes } from '../../../data/readers/numpy.ts'
 import { chooseObjective } from '../../../experiments/workloads/choose-objective.ts'
+import { hasOwnLoss } from '../../../nn/forms.ts'
+import { elementCount } from '../../../nn/graph/graph.ts'
 import { scoreNetwork } from '../../../nn/inference/score-network.ts'
 import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import type { LossName } from '../../../nn/losses.ts'
@@ -19,14 +23,24 @@ import type { EvaluateFlags } from './evaluate.ts'
 
 const accepted = ['target', 'sheet', 'headerRow', 'encoding', 'decimal', 'dates', 'json', 'quiet']
 
+type Reading = Parameters<typeof readingFor>[2]
+
+/** Whether the ordinary reader finds the features, and one label for each row. */
+async function hasOneTarget({ model }: TrainedModel, file: string, { inputs, targets }: Reading): Promise<boolean> {
+  if (!targets) return true
+  if (targets.length !== 1 || (inputs?.length ?? 0) > 1 || hasOwnLoss(model)) return false
+  const arrays = await arrayShapes(file)
+  return arrays !== undefined && targets[0] === usualLabels([...arrays.keys()]) && elementCount(arrays.get(targets[0]!)!.slice(1)) === 1
+}
+
 /** Prints the loss and the metric. @returns false if the target is one column, which gets the full report instead */
 export async function evaluateTargets(trained: TrainedModel, file: string, command: Command, context: CommandContext): Promise<boolean> {
   const { model, table } = trained
   const { target, sheet, headerRow, encoding, decimal, dates } = command.opts<EvaluateFlags>()
-  const flags = present({ target, sheet, headerRow, encoding, decimal, dates }) as Parameters<typeof readingFor>[2]
+  const flags = present({ target, sheet, headerRow, encoding, decimal, dates }) as Reading
   const names = table.labels?.some((label, at) => label !== String(at)) ? table.labels : undefined
   const reading = await readingFor(trained, file, target === undefined ? { ...flags, targets: names } : flags)
-  if (!reading.targets && !table.labels) return false
+  if (!table.labels && (await hasOneTarget(trained, file, reading))) return false
   const foreign = Object.keys(command.opts()).find((name) => command.getOptionValueSource(name) === 'cli' && !accepted.includes(name))
   if (foreign) throw new ConfigError(`${flagOf(foreign)}: does not apply — expected a target of one column (leave the flag out)`)
   if (names && reading.targets?.some((name, at) => name !== names[at] && names.includes(name)))
@@ -42,7 +56,7 @@ export async function evaluateTargets(trained: TrainedModel, file: string, comma
   const found = await scoreNetwork(trained, rows, { loss, metric, signal: stop.signal })
   const scores = { loss: found.loss, [metric]: found.metric }
   const lines = Object.entries(scores).map(([name, score]) => `${name.padEnd(10)}${score.toPrecision(4)}`)
-  const origin = shownText(`The model ${model.name} was scored on ${counted(rows.rows, 'row')} of ${basename(file)}.`)
+  const origin = shownText(`The model ${model.name} was scored on ${counted(rows.rows, 'row')} of ${basename(file)}, with the loss '${loss}'.`)
   context.output.result({ model: model.name, rows: rows.rows, ...scores }, () => [origin, '', ...lines].join('\n'))
   return true
 }
