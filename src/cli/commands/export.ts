@@ -76,7 +76,7 @@ export const addExport: AddCommand = (program, { output }) => {
       if (format === 'folder') return await toFolder(trained, source, target, { adapter, base: isFile ? base : from }, output)
       const isForModule = names === 'hugging-face' && trained.model.stateDict?.tensors !== undefined
       const { bytes, parameters } = await convert(isForModule ? trained.merge() : trained, target, format, names)
-      if (names === 'hugging-face' && !trained.origin) for (const text of stateDictWarnings(trained.model)) warn(text)
+      if (isForModule || (names === 'hugging-face' && !trained.origin)) for (const text of stateDictWarnings(trained.model)) warn(text)
       if (names === 'hugging-face' && trained.origin && !isForModule)
         output.note('the layers keep the names that they have in tutti, so transformers cannot load this file (name a folder instead)')
       const result = { source, file: resolve(target), bytes, parameters }

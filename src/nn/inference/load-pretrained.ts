@@ -21,6 +21,7 @@ export const pretrainedOptions = {
     fits: (names: unknown) => Array.isArray(names) && names.length === 2 && names.every(kinds.text.fits),
   },
   imageSize: kinds.count,
+  guessParameters: kinds.flag,
   offline: kinds.flag,
   signal: kinds.signal,
   onProgress: true,

@@ -40,7 +40,7 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
   const where = `${folder.origin.name}: ${file.name}`
   const refuse = (what: string, expected: string, got: string): DataError =>
     new DataError(faultText(`${where} ${what}`, expected, got, `read it without its tokenizer, with tutti import ${file.path}`))
-  const graph = await naming(where, () => graphOf(folder, file))
+  const graph = await naming(where, () => graphOf(source, file))
   const inputs = graph.inputs.map((input) => input.name)
   if (inputs.join() === 'tokens') {
     const fix = 'use it with tutti predict, tutti run --model or load'
@@ -91,12 +91,12 @@ async function findFile(folder: ModelFolder): Promise<OnnxFile | undefined> {
 }
 
 /** Reads the file, after fetching its external data files. */
-async function graphOf(folder: ModelFolder, { name, path }: OnnxFile): Promise<FileGraph> {
+async function graphOf({ folder, options }: Omit<Source, 'weights'>, { name, path }: OnnxFile): Promise<FileGraph> {
   const file = decodeFile(path)
   const entries = file.graph?.initializer?.flatMap((tensor) => tensor.externalData ?? []) ?? []
   const locations = new Set(entries.flatMap(({ key, value }) => (key === 'location' && value ? [value] : [])))
   for (const location of locations) await folder.file(posix.join(posix.dirname(name), location))
-  return readGraph(file, readBeside(path))
+  return readGraph(file, readBeside(path), options)
 }
 
 /** Puts the names of the model and its file into the errors of the importer. */

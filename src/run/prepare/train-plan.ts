@@ -115,7 +115,7 @@ export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly
   if (table.origin) requireHead(spec)
   const { data, validation } = spec
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
-  if (!table.origin) for (const text of stateDictWarnings(model, table.preparation !== undefined)) warn(text)
+  if (!table.origin || model.stateDict?.tensors) for (const text of stateDictWarnings(model, table.preparation !== undefined)) warn(text)
   return { spec, model, whole: whole ?? model, data, table, rows: [data, validation, data.test].filter((set) => set !== undefined) }
 }
 

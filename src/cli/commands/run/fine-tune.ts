@@ -69,7 +69,7 @@ export async function openTrained(
   { model: name = '', maxTokens, imageSize, guessParameters }: RunSettings & { readonly guessParameters?: boolean },
   output: Output,
 ): Promise<TrainedModel> {
-  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize }), output)
+  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize, guessParameters }), output)
   const { loadModel } = await import('../../../nn/inference/trained-model.ts')
   const trained = loadModel(findModelFile('run', name), present({ guessParameters }))
   if (trained.origin) output.note(`model ${originText(trained.origin)}`)

@@ -20,8 +20,6 @@ export function hasSettings(dir: string, settings: RunSettings): boolean {
   return textOf({ ...recallSettings(dir), ...olderImport }) === textOf({ ...settings, ...olderImport })
 }
 
-const isOnnx = (model = ''): boolean => /\.onnx$/i.test(model)
-
 /** Version 0.4 found other parameters in a file from PyTorch, and its checkpoints have those. */
 const olderImport = { guessParameters: true }
 
@@ -29,7 +27,7 @@ function textOf(settings: RunSettings): string {
   const { system, data, model, environment, hostsFrom } = settings
   return settingsText({
     ...(data !== undefined && { isLegacy: false, isUntyped: false }),
-    ...(isOnnx(model) && { guessParameters: false }),
+    ...(isTrained(model) && { guessParameters: false }),
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
@@ -49,5 +47,5 @@ export function recallSettings(dir: string): RunSettings {
     throw notResumable(dir, settingsFile, 'a run that `tutti run` started')
   // An injected fault has already happened, so it is not repeated.
   const { fault: _, ...settings } = remembered as RunSettings
-  return settings.data === undefined ? settings : { ...olderDefaults, ...(isOnnx(settings.model) && olderImport), ...settings }
+  return settings.data === undefined ? settings : { ...olderDefaults, ...(isTrained(settings.model) && olderImport), ...settings }
 }

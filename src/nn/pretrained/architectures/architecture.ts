@@ -8,6 +8,8 @@ import type { Weights } from '../weights.ts'
 
 /** The size of the input of a pretrained model. */
 export interface InputOptions {
+  /** Reads the ONNX file of a model as version 0.4 did, whose checkpoints need that (default: false). */
+  readonly guessParameters?: boolean
   /** Texts are cut after this many tokens (default: as many as the model was trained for). */
   readonly maxTokens?: Count
   /** The column of a table that has the texts (default: the one with the longest). */
