@@ -3,6 +3,7 @@ import { ConfigError, ShapeError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
 import { GraphBuilder, type Value } from './graph/builder.ts'
 import { elementCount, elementsPerSample, formatShape, type Node, outputNamed, perSample, type Shape } from './graph/graph.ts'
+import { isTransposed } from './inference/match-arrays.ts'
 import { hasClassesFirst, inShape, namesClasses } from './losses.ts'
 import { Model } from './model.ts'
 import { lossOfRows } from './own-loss.ts'
@@ -46,6 +47,9 @@ export function traceLoss(model: Model, loss: LossFunction, stored: { readonly s
   const row = stored.shape.length > 1 ? stored.shape.slice(1) : [1]
   const columns = builder.input('target', ['batch', elementCount(row)], 'float32')
   const isLikeOutput = elementCount(row) === elementsPerSample(output.shape)
+  const ofOutput = output.shape.slice(1).map(Number)
+  if (isTransposed(row, ofOutput))
+    throw new ShapeError(`loss: the targets have another layout — expected ${formatShape(ofOutput)}, got ${formatShape(row)} (transpose them)`)
   const target = namesClasses(stored, output.shape)
     ? oneHot(columns, output.shape)
     : inShape(columns, isLikeOutput ? output.shape : ['batch', ...row])

@@ -41,9 +41,12 @@ export async function scoreTexts(
     )
   const examples = found && examplesOf(found.rows, found.columns)
   const rows = examples ? exampleRows(model, text, examples, file) : []
+  const mostRows = reading.rows ?? Infinity
   if (!examples)
-    for await (const { block } of textBlocks(path, { ...reading, trainedOn: text.column, blockRows: 4096 }, {}))
-      rows.push(...runningRows(model, text, block.values.filter(Boolean)))
+    for await (const { block } of textBlocks(path, { ...reading, trainedOn: text.column, blockRows: 4096 }, {})) {
+      rows.push(...runningRows(model, text, block.values.filter(Boolean).slice(0, mostRows - rows.length)))
+      if (rows.length >= mostRows) break
+    }
   const { loss, tokens } = await pass('perplexity', (options) => scoreTokens(trained, rows, options))
   if (tokens === 0) throw new DataError(`evaluate: ${file} has no texts — expected at least one`)
   const scores = {

@@ -131,7 +131,10 @@ async function inputFiles({ model, table }: TrainedModel, python: PythonModel): 
   // A model with rotary positions reads texts of any length in tutti too, and its classes of tokenizers have other names.
   const own = await jsonOf(python, 'tokenizer_config.json')
   const settings = table.text.positions === undefined ? { ...usual, ...own, model_max_length: stepsOf(model) } : { ...own }
-  return { ...files, 'tokenizer_config.json': settings }
+  if (table.text.chat || !table.text.answers) return { ...files, 'tokenizer_config.json': settings }
+  // The model has learned its answers without the template of its base.
+  const { 'chat_template.jinja': _, ...others } = files
+  return { ...others, 'tokenizer_config.json': { ...settings, chat_template: undefined } }
 }
 
 async function sentenceFiles({ model, table, classes }: TrainedModel, python: PythonModel): Promise<Files> {
