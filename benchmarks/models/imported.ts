@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { BenchContext, BenchRow } from '../../src/experiments/bench/bench.ts'
 import { type ImportedModel, importOnnx } from '../../src/nn/onnx/read.ts'
 import { optim } from '../../src/nn/optim.ts'
+import { parameterLength } from '../../src/nn/parameter.ts'
 import type { ModelCase } from './cases.ts'
 import { compareParameters, compareWith, startTorch } from './peers.ts'
 import { prepareStep } from './training-step.ts'
@@ -42,7 +43,12 @@ async function* stepRows(each: ImportedCase, file: string, context: BenchContext
     try {
       imported ??= importOnnx(readFileSync(file))
       const { model, values } = imported
-      await compareParameters(each.name, model.numParameters, torch)
+      const trained = model.parameters.filter(({ update }) => update !== 'nothing')
+      await compareParameters(
+        each.name,
+        trained.reduce((sum, spec) => sum + parameterLength(spec), 0),
+        torch,
+      )
       await using ours = await prepareStep({ ...each, model: () => model }, { driver: 'auto', intraOpThreads, values })
       const result = await compareWith(torch, ours, { ours: 1, peer: 1, rounds: context.rounds ?? (context.quick ? 3 : 5) })
       yield { case: title, unit: 'ms/step', peerName: 'PyTorch', ...result }

@@ -49,7 +49,9 @@ export function traceLoss(model: Model, loss: LossFunction, stored: { readonly s
   const isLikeOutput = elementCount(row) === elementsPerSample(output.shape)
   const ofOutput = output.shape.slice(1).map(Number)
   if (isTransposed(row, ofOutput))
-    throw new ShapeError(`loss: the targets have another layout — expected ${formatShape(ofOutput)}, got ${formatShape(row)} (transpose them)`)
+    throw new ShapeError(
+      `loss: the targets have another layout — expected ${formatShape(ofOutput)}, got ${formatShape(row)} (transpose them)`,
+    )
   const target = namesClasses(stored, output.shape)
     ? oneHot(columns, output.shape)
     : inShape(columns, isLikeOutput ? output.shape : ['batch', ...row])

@@ -30,6 +30,31 @@ describe('arrays that match the inputs by name', slow, () => {
     await json('export', out, '-o', join(out, 'weights.safetensors'), '--names', 'hugging-face')
   })
 
+  const onClasses = (rows: string, out: string) => [
+    'run',
+    '--model',
+    golden('classes.onnx'),
+    '--data',
+    golden(rows),
+    '--out',
+    out,
+    ...quick,
+  ]
+
+  it('trains only the last layer with --freeze body, although that has another name than head', async () => {
+    await json(...onClasses('classes.npz', join(home, 'last')), '--steps', '2', '--freeze', 'body')
+    const [before, after] = [loadModel(golden('classes.onnx')).values, loadModel(join(home, 'last')).values]
+    const names = Object.keys(before)
+    expect(names.filter((name) => String(before[name]) !== String(after[name]))).toEqual(names.slice(-2))
+  })
+
+  it('gives a model with five outputs a new head for two classes, and evaluates one label with a report', async () => {
+    await json(...onClasses('two-classes.npz', join(home, 'two')), '--steps', '2')
+    expect(loadModel(join(home, 'two')).values['head.bias']).toHaveLength(2)
+    await json('evaluate', golden('classes.onnx'), golden('five-classes.npz'), '--out', join(home, 'report'))
+    expect(readFileSync(join(home, 'report', 'report.html'), 'utf8')).toContain('accuracy')
+  })
+
   it('predicts without labels', async () => {
     const [row, file] = [{ ids: [1, 4], prices: [0.5, 1, 2] }, join(home, 'row.csv')]
     writeFileSync(file, '0.5,1,2,1,4\n')

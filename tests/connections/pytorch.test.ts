@@ -22,7 +22,10 @@ it.skipIf(!python)('a PyTorch model learns on two workers, and its weights load 
   const blocks = blocksOf(pages.find(({ path }) => path === 'docs/how-to/pytorch.md')!)
   const lines = blocks.flatMap(({ language, code }) => (language === 'python' ? code : commandLines(code).map(asPython)))
   const env = { ...process.env, OMP_NUM_THREADS: '1' }
-  const { stdout, stderr } = await promisify(execFile)(python!, ['-c', ['import subprocess', ...lines, hasLearnedStatistics].join('\n')], { cwd, env })
+  const { stdout, stderr } = await promisify(execFile)(python!, ['-c', ['import subprocess', ...lines, hasLearnedStatistics].join('\n')], {
+    cwd,
+    env,
+  })
   expect(stderr).not.toMatch(/^warning: .*(PyTorch|ONNX)/m)
   expect(Number(/accuracy ([\d.]+)\n$/.exec(stdout)?.[1])).toBeGreaterThan(0.95)
 })

@@ -125,6 +125,13 @@ it.each<[string, NonNullable<TrainSpec['loss']>]>([
   await expect(train({ ...common, ...ofTexts, loss })).rejects.toThrow(message)
 })
 
+it('refuses transposed targets for a loss function', async () => {
+  const model = nn.model('grid', { x: [1] }, ({ x }) => nn.reshape(nn.dense(x, 6), [2, 3]))
+  const flat = data.fromArrays({ features: [1], target: new Float32Array(6), targetWidth: 6 })
+  const rows = { ...flat, target: { ...flat.target!, shape: [1, 3, 2] } }
+  await expect(train({ ...common, model, data: rows, loss: (output, truth) => nn.sub(output, truth) })).rejects.toThrow('transpose them')
+})
+
 it('refuses a file whose loss mixes rows, although it has a value for each', () => {
   expect(() => loadModel(golden('mixing.onnx'))).toThrow(/the output loss cannot be used: .*reduction='none'/)
 })

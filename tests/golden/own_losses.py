@@ -104,3 +104,5 @@ def focal(logits, labels):
 
 record('focal', perceptron(3), numbers, uneven(), focal)
 (folder / 'expected.json').write_text(json.dumps(expected) + '\n')
+for name, count in {'two': 2, 'five': 5}.items():
+    np.savez(folder / f'{name}-classes.npz', x=np.sin(np.arange(60, dtype='float32')).reshape(20, 3), y=np.arange(20) % count)

@@ -68,15 +68,15 @@ export async function readingFor(trained: TrainedModel, path: string, given: Set
 
 /**
  * Whether an array with one label for each row fits the last layer. A single output takes values, or 0 and 1. Labels that reach less than
- * half of the outputs belong to another task.
+ * half of the outputs belong to another task, unless PyTorch's ignored target is among them.
  */
 async function numbersOutputs({ model }: TrainedModel, path: string, labels: string): Promise<boolean> {
   const outputs = elementsPerSample(outputNamed(model.graph, 'output').shape)
   const { target } = await readFile(path, { inputs: [labels], targets: [labels] })
   if (target?.dtype !== 'int32') return outputs === 1
   const numClasses = Math.max(2, outputs)
-  const counted = target.values.filter((label) => label !== ignoredTarget)
-  return counted.every((label) => label >= 0 && label < numClasses) && counted.some((label) => 2 * (label + 1) > numClasses)
+  const areInRange = target.values.every((label) => label === ignoredTarget || (label >= 0 && label < numClasses))
+  return areInRange && target.values.some((label) => label === ignoredTarget || 2 * (label + 1) > numClasses)
 }
 
 /** An array with a usual name for labels, or the only one that is no input. */

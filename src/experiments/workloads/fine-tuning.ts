@@ -48,7 +48,10 @@ export function fineTuningWorkload(
       : withHead(given, data, objective.loss, seed)
   // The statistics of a few small batches are far worse than those that a batch norm has learned.
   const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))
-  const patterns = [...(isOwnModule(given) ? [] : statistics), ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern))]
+  const patterns = [
+    ...(isOwnModule(given) ? [] : statistics),
+    ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern)),
+  ]
   const frozen = patterns.length === 0 ? headed : headed.freeze(patterns)
   const model = adapt === undefined ? frozen : frozen.adapt({ rank: adapt, seed })
 

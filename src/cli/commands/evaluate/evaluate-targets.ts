@@ -7,6 +7,8 @@ import { faultText, listed, shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
 import { usualLabels } from '../../../data/readers/numpy-archive.ts'
 import { arrayShapes } from '../../../data/readers/numpy.ts'
+import { readFile } from '../../../data/readers/read-file.ts'
+import { ignoredTarget } from '../../../data/rows/unlabelled.ts'
 import { chooseObjective } from '../../../experiments/workloads/choose-objective.ts'
 import { hasOwnLoss } from '../../../nn/forms.ts'
 import { elementCount } from '../../../nn/graph/graph.ts'
@@ -30,7 +32,9 @@ async function hasOneTarget({ model }: TrainedModel, file: string, { inputs, tar
   if (!targets) return true
   if (targets.length !== 1 || (inputs?.length ?? 0) > 1 || hasOwnLoss(model)) return false
   const arrays = await arrayShapes(file)
-  return arrays !== undefined && targets[0] === usualLabels([...arrays.keys()]) && elementCount(arrays.get(targets[0]!)!.slice(1)) === 1
+  if (!arrays || targets[0] !== usualLabels([...arrays.keys()]) || elementCount(arrays.get(targets[0]!)!.slice(1)) > 1) return false
+  const { target } = await readFile(file, { inputs: targets, targets })
+  return target?.dtype !== 'int32' || !target.values.includes(ignoredTarget)
 }
 
 /** Prints the loss and the metric. @returns false if the target is one column, which gets the full report instead */
@@ -56,7 +60,9 @@ export async function evaluateTargets(trained: TrainedModel, file: string, comma
   const found = await scoreNetwork(trained, rows, { loss, metric, signal: stop.signal })
   const scores = { loss: found.loss, [metric]: found.metric }
   const lines = Object.entries(scores).map(([name, score]) => `${name.padEnd(10)}${score.toPrecision(4)}`)
-  const origin = shownText(`The model ${model.name} was scored on ${counted(rows.rows, 'row')} of ${basename(file)}, with the loss '${loss}'.`)
+  const origin = shownText(
+    `The model ${model.name} was scored on ${counted(rows.rows, 'row')} of ${basename(file)}, with the loss '${loss}'.`,
+  )
   context.output.result({ model: model.name, rows: rows.rows, ...scores }, () => [origin, '', ...lines].join('\n'))
   return true
 }

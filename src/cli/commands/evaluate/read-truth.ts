@@ -149,12 +149,14 @@ async function findTruth(
   choose: (names: readonly string[]) => string,
 ): Promise<TruthColumns> {
   const isText = await isSeparatedText(file)
-  if (!isText && !('dates' in (await findReader(file)).options)) {
+  const options = { ...rowOptions(flags), target: 'none' }
+  // The arrays of NumPy have columns only if they are structured.
+  const given = !isText && 'dates' in (await findReader(file)).options ? await columnNames(file, options) : []
+  if (!isText && given.length === 0) {
     if ((flags.target ?? flags.weight) === undefined) return { name: 'the target', keys: ['target'] }
     throw new DataError(`evaluate: ${basename(file)} has no columns — expected a table (leave out --target and --weight)`)
   }
-  const options = { ...rowOptions(flags), target: 'none' }
-  const found = isText ? await csvColumns(file, options) : (await columnNames(file, options)).map((name, column) => ({ name, column }))
+  const found = isText ? await csvColumns(file, options) : given.map((name, column) => ({ name, column }))
   const names: string[] = []
   for (const { column, name } of found) names[column] = name ?? `column ${column}`
   const inFolders = isText ? [] : onlyInFolders(file, names, [flags.target ?? trained])

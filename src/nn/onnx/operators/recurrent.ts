@@ -24,8 +24,7 @@ export function unreadVariant({ op, domain, inputs, attributes }: FileNode): str
   }
   if (op === 'GRU' && attributes.get('linear_before_reset') !== 1) return 'linear_before_reset 0'
   const activations = attributes.get('activations') as readonly string[] | undefined
-  if (activations?.some((name, i) => name !== usual[op][i % usual[op].length]))
-    return `activations ${activations.join(', ')}`
+  if (activations?.some((name, i) => name !== usual[op][i % usual[op].length])) return `activations ${activations.join(', ')}`
   if ((inputs[4] ?? '') !== '') return 'sequence_lens'
   return (inputs[7] ?? '') === '' ? undefined : 'peepholes'
 }
