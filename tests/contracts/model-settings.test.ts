@@ -97,14 +97,29 @@ const moreFiles: Record<string, Files> = {
   gpt2: { 'generation_config.json': { eos_token_id: 36 }, 'tokenizer_config.json': { add_prefix_space: false } },
 }
 
-it.for(readdirSync(tinyEncoder('')).filter((name) => !name.includes('.')))('no key of %s is ignored in silence', slow, async (name) => {
+// tokenizer.json describes the whole tokenizer. The classes with their own code are refused, as tested above.
+const tokenizerClass = 'tokenizer_config.json: tokenizer_class'
+
+/** Keys that tutti reads, but that another setting of the tiny model overrides. For the windows, that is `layer_types`. */
+const overridden: Record<string, string[]> = {
+  llama: [tokenizerClass],
+  mistral: [tokenizerClass],
+  qwen2: ['config.json: max_window_layers', tokenizerClass],
+  qwen3: ['config.json: max_window_layers', 'config.json: sliding_window', 'config.json: use_sliding_window', tokenizerClass],
+}
+
+/** The graph in an ONNX file already contains the settings of its architecture. */
+const builtFromSettings = readdirSync(tinyEncoder('')).filter((name) => !name.includes('.') && !name.endsWith('-onnx'))
+
+it.for(builtFromSettings)('no key of %s is ignored in silence', slow, async (name) => {
   const copy = changedFiles(folder, name, moreFiles[name] ?? {})
   const outcome = async (): Promise<string> => {
     const { model, table } = await loadPretrained(copy)
     return JSON.stringify([model, table])
   }
   const usual = await outcome()
-  expect(warn).not.toHaveBeenCalled()
+  const warnings = warn.mock.calls.map(([text]) => text)
+  expect(warnings).toEqual(name === 'mpnet' ? [expect.stringContaining('leaves out the head lm_head')] : [])
   const ignored: string[] = []
   for (const file of readdirSync(copy, { recursive: true, encoding: 'utf8' }).filter((each) => /config|_map/.test(each))) {
     const json = JSON.parse(readFileSync(join(copy, file), 'utf8')) as Record<string, unknown>
@@ -118,5 +133,5 @@ it.for(readdirSync(tinyEncoder('')).filter((name) => !name.includes('.')))('no k
     }
     writeFileSync(join(copy, file), JSON.stringify(json))
   }
-  expect(ignored).toEqual([])
+  expect(ignored).toEqual(overridden[name] ?? [])
 })
