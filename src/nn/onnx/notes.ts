@@ -1,4 +1,5 @@
 /** Reads the metadata of a graph, of its nodes and of its values. These fields are newer than the protobuf classes, which skip them. */
+import { splitMessage } from '../../base/files/protobuf-fields.ts'
 
 /** The metadata of one message, by key. */
 export type Notes = ReadonlyMap<string, string>
@@ -34,25 +35,4 @@ function entriesOf(message: Uint8Array, field: number): Notes {
 }
 
 /** The contents of a repeated field of messages or strings. */
-function contentsOf(message: Uint8Array, field: number): Uint8Array[] {
-  const found: Uint8Array[] = []
-  let at = 0
-  const varint = (): number => {
-    let value = 0
-    for (let unit = 1; at < message.length; unit *= 128) {
-      const byte = message[at++]!
-      value += (byte & 127) * unit
-      if (byte < 128) break
-    }
-    return value
-  }
-  while (at < message.length) {
-    const tag = varint()
-    const wireType = tag % 8
-    if (wireType === 0) varint()
-    const length = wireType === 2 ? varint() : wireType === 1 ? 8 : wireType === 5 ? 4 : 0
-    if (tag === 8 * field + 2) found.push(message.subarray(at, at + length))
-    at += length
-  }
-  return found
-}
+const contentsOf = (message: Uint8Array, field: number): Uint8Array[] => splitMessage(message, field)[0]

@@ -7,6 +7,7 @@ import { basename, dirname, join, relative } from 'node:path'
 import { DataError } from '../../../base/errors.ts'
 import { requireIntactOnnx } from '../../../base/files/onnx-checksum.ts'
 import { onnx } from '../../../base/files/onnx-proto.ts'
+import { type ByteRange, splitFields } from '../../../base/files/protobuf-fields.ts'
 import { keepNotes } from '../../onnx/notes.ts'
 import type { ReadExternal } from '../../onnx/options.ts'
 import { type ModelProto, notOnnx } from '../../onnx/proto.ts'
@@ -14,9 +15,6 @@ import { DiskArrays } from '../../../data/disk/disk-arrays.ts'
 
 /** The numbers of the protobuf fields that lead to the weights: `ModelProto.graph`, `GraphProto.initializer` and `TensorProto.raw_data`. */
 const [graphField, initializerField, rawDataField] = [7, 5, 9]
-
-/** The bytes from `start` to `end` − 1 of a file. */
-type Range = readonly [start: number, end: number]
 
 /** A file that is read in ranges. */
 export class RangeFile implements Disposable {
@@ -29,7 +27,7 @@ export class RangeFile implements Disposable {
   }
 
   /** Reads a range into a new buffer. @throws {RangeError} if the file ends before */
-  read([start, end]: Range, disk?: DiskArrays): Uint8Array {
+  read([start, end]: ByteRange, disk?: DiskArrays): Uint8Array {
     if (disk) return new Uint8Array(disk.filled(end - start, (at, piece) => this.copy(start + at, piece)))
     const bytes = new Uint8Array(end - start)
     this.copy(start, bytes)
@@ -82,7 +80,7 @@ function decodeMessage(file: RangeFile, part: 'head' | 'all'): ModelProto {
   }
 }
 
-function decodeGraph(file: RangeFile, range: Range): InstanceType<typeof onnx.GraphProto> {
+function decodeGraph(file: RangeFile, range: ByteRange): InstanceType<typeof onnx.GraphProto> {
   const { chosen: tensors, rest } = split(file, range, initializerField)
   const graph = onnx.GraphProto.decode(rest)
   keepNotes(graph, rest)
@@ -101,35 +99,15 @@ function decodeGraph(file: RangeFile, range: Range): InstanceType<typeof onnx.Gr
 const blockBytes = 4096
 
 /** Splits a message into the ranges of one field's contents, and the bytes of all other fields. */
-function split(file: RangeFile, [start, end]: Range, field: number): { readonly chosen: Range[]; readonly rest: Uint8Array } {
-  const chosen: Range[] = []
-  const others: Range[] = []
-  let [at, kept, blockStart] = [start, start, start]
+function split(file: RangeFile, [start, end]: ByteRange, field: number): { readonly chosen: ByteRange[]; readonly rest: Uint8Array } {
+  let blockStart = start
   let block: Uint8Array = new Uint8Array(0)
-  const varint = (): number => {
-    for (let [value, unit] = [0, 1]; at < end && unit < 2 ** 70; unit *= 128) {
-      if (at >= blockStart + block.length) [blockStart, block] = [at, file.read([at, Math.min(at + blockBytes, end)])]
-      const byte = block[at++ - blockStart]!
-      value += (byte & 127) * unit
-      if (byte < 128) return value
-    }
-    throw new RangeError('a number does not end')
+  const byteAt = (at: number): number => {
+    if (at >= blockStart + block.length) [blockStart, block] = [at, file.read([at, Math.min(at + blockBytes, end)])]
+    return block[at - blockStart]!
   }
-  while (at < end) {
-    const head = at
-    const tag = varint()
-    const [number, wireType] = [Math.floor(tag / 8), tag % 8]
-    if (number === 0 || ![0, 1, 2, 5].includes(wireType)) throw new RangeError(`invalid tag ${tag}`)
-    if (wireType === 0) varint()
-    const length = wireType === 2 ? varint() : wireType === 1 ? 8 : wireType === 5 ? 4 : 0
-    at += length
-    if (at > end) throw new RangeError('a field does not end')
-    if (number !== field || wireType !== 2) continue
-    chosen.push([at - length, at])
-    others.push([kept, head])
-    kept = at
-  }
-  return { chosen, rest: Buffer.concat([...others, [kept, end] as const].map((range) => file.read(range))) }
+  const [chosen, others] = splitFields(byteAt, [start, end], field)
+  return { chosen, rest: Buffer.concat(others.map((range) => file.read(range))) }
 }
 
 /**
