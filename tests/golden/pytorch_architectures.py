@@ -161,6 +161,29 @@ def lengths():
                bi=nn.Bilinear(4, 4, 2), cell=nn.LSTMCell(4, 3))
 
 
+def bags():
+    """Its rows repeat tokens, so some maxima are equal."""
+    def compute(m, x):
+        parts = [m.mean(x), m.sum(x, per_sample_weights=x / 10), m.max(x), m.padded(x), m.words(x).max(1).values, m.words(x).amin(1)]
+        return m.head(torch.cat(parts, 1))
+
+    return Own(compute, **{mode: nn.EmbeddingBag(20, 3, mode=mode) for mode in ('mean', 'sum', 'max')}, padded=nn.EmbeddingBag(20, 3, padding_idx=0),
+               words=nn.Embedding(20, 3), head=nn.Linear(18, 2))
+
+
+def quantiser():
+    def compute(m, x):
+        y = m.layer(x)
+        codes = m.codes[(y[:, :, None] - m.codes).norm(dim=-1).argmin(-1)]
+        masked = y.clone()
+        masked[x[..., 0] > 0] = m.codes[0]
+        masked[torch.arange(x.shape[0]), x[..., 1].argmax(1)] = y[:, 0]
+        parts = [y + (codes - y).detach(), codes, masked, y.repeat_interleave(2, 1), (y @ y.mT).diagonal(1, 1, 2), y.sinh(), y.cosh(), y.tanh().tan(), y % 1.5]
+        return torch.cat([part.flatten(1) for part in parts], 1)
+
+    return Own(compute, layer=nn.Linear(3, 4), codes=nn.Parameter(torch.randn(5, 4)))
+
+
 def detached():
     return Own(lambda m, x: m.layer(x) * m.layer(x).detach() * m.layer.bias.detach(), layer=nn.Linear(5, 3))
 
@@ -245,6 +268,11 @@ ARCHITECTURES = {
                         dict(input_features=floats(5, 12), decoder_input_ids=ids(5))),
     'wav2vec2': lambda: (hub('Wav2Vec2ForCTC', **SMALL, vocab_size=7, conv_dim=(6, 6), conv_stride=(3, 2), conv_kernel=(5, 3), num_conv_pos_embeddings=4,
                              num_conv_pos_embedding_groups=2, mask_time_prob=0.0), dict(input_values=floats(50))),
+    'hubert': lambda: (hub('HubertForSequenceClassification', **SMALL, conv_dim=(6, 6), conv_stride=(3, 2), conv_kernel=(5, 3), num_conv_pos_embeddings=4,
+                           num_conv_pos_embedding_groups=2, mask_time_prob=0.0, classifier_proj_size=4),
+                       dict(input_values=floats(50), attention_mask=(torch.arange(50) < torch.tensor([[50], [30], [40], [45]])).long())),
+    'bags': lambda: (bags(), dict(x=text()['input_ids'])),
+    'quantiser': lambda: (quantiser(), dict(x=floats(6, 3))),
     'yolos': lambda: (hub('YolosForObjectDetection', **dict(SMALL, num_hidden_layers=2), image_size=[16, 16], patch_size=4, num_detection_tokens=3), image(12)),
     'segformer': lambda: (hub('SegformerForSemanticSegmentation', num_encoder_blocks=2, depths=[1, 1], sr_ratios=[2, 1], hidden_sizes=[6, 8], patch_sizes=[3, 3],
                               strides=[2, 2], num_attention_heads=[1, 2], mlp_ratios=[1, 1], decoder_hidden_size=6), image(8)),

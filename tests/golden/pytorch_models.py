@@ -17,15 +17,21 @@ from pytorch_architectures import ARCHITECTURES
 from safetensors.torch import save_file
 
 RATE = 0.05
-ALSO_OPTIMISED = ['llama', 'unet', 'lstm', 'gru', 'twins-fresh', 'norms', 'gpt2']
+ALSO_OPTIMISED = ['llama', 'unet', 'lstm', 'gru', 'twins-fresh', 'norms', 'gpt2', 'bags']
 
 
-def save(model, path):
+def strip(graph):
     """Leaves out the metadata that contains the paths of this machine, or that only repeats other metadata."""
-    for node in model.graph.node:
+    for node in graph.node:
         for entry in list(node.metadata_props):
             if entry.key in ('pkg.torch.onnx.stack_trace', 'namespace'):
                 node.metadata_props.remove(entry)
+        for attribute in node.attribute:
+            strip(attribute.g)
+
+
+def save(model, path):
+    strip(model.graph)
     Path(path).write_bytes(gzip.compress(model.SerializeToString(), mtime=0))
 
 

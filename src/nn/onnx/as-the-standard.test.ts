@@ -387,3 +387,21 @@ test.each([
   const node: FileNode = ['Resize', ['x', '', 's'], ['y'], { coordinate_transformation_mode: way, nearest_mode: rounding }]
   return expectSame({ nodes: [node], weights: { s: [[4], [1, 1, 1, factor]] } }, [1, 1, 4])
 })
+
+test.each([0, 1])('sums along a sound of 16,000 samples without a matrix, with exclusive %i', async (exclusive) => {
+  const nodes: FileNode[] = [['CumSum', ['x', 'axis'], ['y'], { exclusive }]]
+  const { model, values } = nn.importOnnx(file({ nodes, inputs: { x: ['N', 16_000] }, integers: { axis: [1] } }))
+  expect(model.numParameters).toBe(0)
+  await using predictor = await nn.Predictor.open(model, values, { batchSize: 1 })
+  const sums = (await predictor.predict(new Float32Array(16_000).fill(1))).values
+  expect(sums.every((sum, at) => sum === at + 1 - exclusive)).toBe(true)
+})
+
+test('counts the zeros that are padded before a maximum, although ONNX Runtime loses them', async () => {
+  const nodes: FileNode[] = [
+    ['Pad', ['x', 'pads'], ['padded']],
+    ['MaxPool', ['padded'], ['y'], { kernel_shape: [2, 2] }],
+  ]
+  const bytes = file({ nodes, inputs: { x: ['N', 1, 1, 1] }, integers: { pads: [0, 0, 1, 1, 0, 0, 0, 0] } })
+  expect(await read(bytes)).toEqual(rows.map((value) => Math.max(value, 0)))
+})

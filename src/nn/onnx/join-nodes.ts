@@ -15,7 +15,7 @@ export function joinNodes(file: FileGraph): FileGraph {
   return { ...file, nodes: file.nodes.map((node) => (node.domain === '' && joined(node, producer, file)) || node) }
 }
 
-function joined(node: FileNode, producer: Producer, { module, initializers }: FileGraph): FileNode | undefined {
+function joined(node: FileNode, producer: Producer, { module, initializers, nodes }: FileGraph): FileNode | undefined {
   const [first = '', second = ''] = node.inputs
   const as = (op: string, inputs: readonly string[], { attributes } = node): FileNode => ({
     ...node,
@@ -48,7 +48,28 @@ function joined(node: FileNode, producer: Producer, { module, initializers }: Fi
       const like = random(drawn)
       return like === undefined ? undefined : as('RandomMask', [like, keep])
     }
+    case 'ScatterND': {
+      // `x[mask] = value` lists the coordinates of the mask, and repeats the value for each.
+      const listed = producer(producer(second, 'Transpose')?.inputs[0], 'NonZero')
+      const repeated = producer(producer(node.inputs[2], 'Reshape')?.inputs[0] ?? node.inputs[2], 'Expand')
+      if (!listed || !repeated || !node.call?.name.startsWith('index_put')) return undefined
+      let mask = listed.inputs[0] ?? ''
+      while (isOfSameCall(producer(mask, 'Expand', 'Unsqueeze'), node)) mask = producer(mask, 'Expand', 'Unsqueeze')!.inputs[0] ?? ''
+      return as('AssignMasked', [first, mask, repeated.inputs[0] ?? ''])
+    }
+    case 'ConcatFromSequence': {
+      // The exporter loops over the bags. It names each value after the call that computes it.
+      if (!node.call?.name.includes('embedding_bag')) return undefined
+      const [offsets, weights] = [2, 6].map((at) => /^%(.*)/.exec(node.call?.args[at] ?? '')?.[1])
+      // The optimiser merges equal offsets. The condition of the loop then leads to them.
+      const count = producer(producer(first, 'Loop')?.inputs[1], 'Less')?.inputs[1]
+      const length = producer(producer(count, 'Size')?.inputs[0] ?? offsets, 'Range')?.inputs[2]
+      const lookup = nodes.find((each) => each.op === 'Gather' && isOfSameCall(each, node))
+      return lookup && length ? as('EmbeddingBag', [...lookup.inputs, length, weights ?? '']) : undefined
+    }
     default:
       return undefined
   }
 }
+
+const isOfSameCall = (a: FileNode | undefined, b: FileNode): boolean => JSON.stringify(a?.call) === JSON.stringify(b.call)

@@ -11,6 +11,7 @@ import { folds, shapeSlice } from './fold.ts'
 import { gatherings, type Gathering } from './gatherings.ts'
 import type { Network } from './network.ts'
 import { computed, isFoldable, type Static } from './operand.ts'
+import { assignInRows } from './operators/assignments.ts'
 import { atCoordinates } from './operators/indexing.ts'
 import { picked } from './operators/pieces.ts'
 import type { FileNode } from './proto.ts'
@@ -25,6 +26,8 @@ const probes = [2, 3] as const
 export class RowIndices {
   readonly #network: Network
   readonly #known = new Map<string, ForBatch>()
+  /** For coordinates whose first column counts the rows: the other columns. */
+  readonly #inRows = new Map<string, Value>()
 
   constructor(network: Network) {
     this.#network = network
@@ -37,6 +40,12 @@ export class RowIndices {
     const network = this.#network
     const given = inputs.map((name) => this.#forBatch(name))
     const output = outputs[0] ?? ''
+    const positions = this.#inRows.get(inputs[1] ?? '')
+    if (positions) {
+      const step = new Step(network, { ...node, inputs: inputs.toSpliced(1, 1) })
+      network.set(output, computed(op === 'GatherND' ? atCoordinates(step, positions, 1) : assignInRows(step, positions)))
+      return true
+    }
     if (Object.hasOwn(gatherings, op) && given[0] === undefined && given[1] !== undefined) return this.#gather(node, given[1])
     // Constants that are repeated for every row stay in the graph, because the masks that follow from them are large.
     if (op === 'GatherND' && this.has(inputs[1] ?? '') && this.#gather(node, given[1]!)) return true
@@ -109,10 +118,10 @@ export class RowIndices {
       network.set(output, computed(step.filled(0, shape)))
       return true
     }
-    if (node.op !== 'Concat' || user.op !== 'GatherND' || user.attributes.get('batch_dims') || !countsRows(numbers)) return false
+    if (node.op !== 'Concat' || !/^(Gather|Scatter)ND$/.test(user.op) || user.attributes.get('batch_dims') || !countsRows(numbers))
+      return false
     const columns = others.map((_, i) => step.floats(i))
-    const coordinates = step.add('concat', columns, { dim: step.shape(0).length - 1 })
-    step.take(user, atCoordinates(new Step(network, { ...user, inputs: user.inputs.slice(0, 1) }), coordinates, 1))
+    this.#inRows.set(output, step.add('concat', columns, { dim: step.shape(0).length - 1 }))
     return true
   }
 

@@ -145,6 +145,11 @@ export class Step {
     return factor === 1 ? value : this.add('scale', [value], { factor })
   }
 
+  /** Reduces dimensions. In PyTorch, equal maxima share one gradient, for example at the padding of a text. */
+  reduce(op: 'reduceSum' | 'reduceMean' | 'reduceMax', value: Value, dims: readonly number[]): Value {
+    return this.add(op, [value], { dims, ...(op === 'reduceMax' && this.network.module && { sharesTies: true }) })
+  }
+
   filled(value: number, shape: Shape): Value {
     return this.add('fill', [], { value, shape })
   }

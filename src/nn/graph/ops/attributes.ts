@@ -107,7 +107,7 @@ export interface OpAttributes {
   readonly rmsNorm: { readonly epsilon: number }
   readonly rmsNormGradient: { readonly epsilon: number }
   readonly reduceMean: { readonly dims: readonly number[] }
-  readonly reduceMax: { readonly dims: readonly number[] }
+  readonly reduceMax: { readonly dims: readonly number[]; readonly sharesTies?: boolean }
   readonly reduceMaxGradient: { readonly dims: readonly number[] }
   readonly concat: { readonly dim: number }
   readonly slice: { readonly dim: number; readonly start: number; readonly end: number }

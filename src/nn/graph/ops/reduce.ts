@@ -64,12 +64,15 @@ export const reduceMean: OpRule<Attributes> = {
   },
 }
 
-/** The maximum over `dims`, which are removed and must not include the batch. In a tie, every largest element gets the full gradient. */
-export const reduceMax: OpRule<Attributes> = {
+/** The maximum over `dims`, which are removed and must not include the batch. In a tie, every largest element gets the full gradient, or an equal part with `sharesTies`. */
+export const reduceMax: OpRule<OpAttributes['reduceMax']> = {
   arity: [1, 1],
   infer: inferReduced,
-  gradient({ add, inputs, output, upstream, attrs }) {
-    return [add('reduceMaxGradient', [inputs[0], output, upstream], attrs)]
+  gradient({ add, inputs, output, upstream, attrs: { dims, sharesTies } }) {
+    const toLargest = (dy: Value): Value => add('reduceMaxGradient', [inputs[0], output, dy], { dims })
+    if (!sharesTies) return [toLargest(upstream)]
+    const counts = add('reduceSum', [toLargest(add('fill', [], { value: 1, shape: output.shape }))], { dims })
+    return [toLargest(add('div', [upstream, add('clip', [counts], { min: 1, max: 2 ** 31 })], {}))]
   },
   lower: ({ emit, inputs, attrs }) => emit('ReduceMax', inputs, { axes: attrs.dims, keepdims: 0 }),
   evaluate: (context) => reduced(context, -Infinity, Math.max),

@@ -2,8 +2,9 @@
 import { upTo } from '../../../base/up-to.ts'
 import type { Value } from '../../graph/builder.ts'
 import { elementCount, formatShape, isBatchDim, mergedDim, plainStrides } from '../../graph/graph.ts'
+import { limited } from '../fold.ts'
 import { gatherings } from '../gatherings.ts'
-import { axisOf, known, type Static } from '../operand.ts'
+import { axisOf, floatTypes, known, type Static } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 import { isInteger } from './integers.ts'
 import { picked } from './pieces.ts'
@@ -21,7 +22,7 @@ function axisFor(step: Step, otherwise: number): { readonly dim: number; readonl
 }
 
 /** Converts a result back to integers if the first input has them. */
-const likeInput = (step: Step, value: Value): Value => (isInteger(step.inputs[0]) ? step.add('toInt', [value], {}) : value)
+export const likeInput = (step: Step, value: Value): Value => (isInteger(step.inputs[0]) ? step.add('toInt', [value], {}) : value)
 
 /** Outputs the values and their positions. */
 export const topK: Reader = (step) => {
@@ -84,7 +85,7 @@ export function atCoordinates(step: Step, coordinates: Value, shared: number): V
 }
 
 /** Resolves negative positions, which count from the end. */
-function fromStart(step: Step, positions: Value, sizes: readonly number[]): Value {
+export function fromStart(step: Step, positions: Value, sizes: readonly number[]): Value {
   const isNegative = step.add('compare', [positions, step.constant([0])], { relation: 'Less' })
   return step.add('add', [positions, step.add('mul', [isNegative, step.constant(sizes, [sizes.length])], {})], {})
 }
@@ -132,4 +133,12 @@ export const trilu: Reader = (step) => {
   const pair = [step.constant(starts, [rows, 1]), step.constant(upTo(columns), [columns])]
   const isKept = step.add('compare', step.attributes.int('upper', 1) === 1 ? pair : pair.reverse(), { relation: 'LessOrEqual' })
   return likeInput(step, step.add('select', [isKept, x, step.constant([0])], {}))
+}
+
+/** A matrix with ones on one diagonal. */
+export const eyeLike: Reader = (step) => {
+  const [rows, columns] = indexedSizes(step, 0, 2) as [number, number]
+  const [diagonal, type] = [step.attributes.int('k', 0), step.attributes.int('dtype', isInteger(step.inputs[0]) ? 7 : 1)]
+  const elements = upTo(limited(rows * columns)).map((at) => Number((at % columns) - Math.floor(at / columns) === diagonal))
+  return known(floatTypes.has(type) ? 'float32' : type === 9 ? 'bool' : 'int64', [rows, columns], elements)
 }

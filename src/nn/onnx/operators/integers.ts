@@ -61,7 +61,10 @@ function boundOf(builder: GraphBuilder, id: string): number {
   }
 }
 
-/** Running sums, as a product with a triangular matrix. */
+/** Beyond this length, such as that of a sound, the matrix for running sums would be too large. */
+const longestProduct = 2048
+
+/** Running sums, as a product with a triangular matrix, or by adding copies that are shifted by 1, 2, 4, … places. */
 export const cumSum: Reader = (step) => {
   step.attributes.require('reverse', 0, [0])
   const x = step.value(0)
@@ -69,6 +72,14 @@ export const cumSum: Reader = (step) => {
   const size = x.shape[dim]!
   if (isBatchDim(size)) throw step.fault('sums along the batch dimension', 'another axis', dim)
   const skipped = step.attributes.int('exclusive', 0)
+  if (size > longestProduct) {
+    const after = x.shape.map(() => 0)
+    const shifted = (value: Value, by: number): Value =>
+      step.add('pad', [step.slice(value, dim, 0, size - by)], { before: after.with(dim, by), after })
+    let sums = skipped ? shifted(x, 1) : x
+    for (let by = 1; by < size; by *= 2) sums = step.add('add', [sums, shifted(sums, by)], {})
+    return sums
+  }
   const matrix = Float32Array.from({ length: size * size }, (_, i) => Number((i % size) + skipped <= Math.floor(i / size)))
   return alongDim(step, x, dim, known('float32', [size, size], matrix))
 }

@@ -30,7 +30,9 @@ const low = { min: -3e38, max: -2.9e38 }
 
 /** The maximum of each window. */
 export const maxPool: Reader = (step) => {
-  const x = asImage(step, step.value(0))
+  const image = asImage(step, step.value(0))
+  // ONNX Runtime would merge a padding of zeros into the pooling, where those no longer count.
+  const x = step.network.builder.node(image.id)?.op === 'pad' ? step.add('clip', [image], { min: low.min, max: -low.min }) : image
   const window = roundedWindow(step, x)
   const { kernel, stride, before, after, behind } = window
   const isEven = before.every((extent, d) => extent === after[d] && behind[d] === 0)
@@ -85,6 +87,6 @@ export function globalPool(op: 'reduceMean' | 'reduceMax'): Reader {
   return (step) => {
     const x = step.value(0)
     const dims = x.shape.map((_, d) => d).slice(2)
-    return step.reshape(step.add(op, [x], { dims }), [...x.shape.slice(0, 2), ...dims.map(() => 1)])
+    return step.reshape(step.reduce(op, x, dims), [...x.shape.slice(0, 2), ...dims.map(() => 1)])
   }
 }

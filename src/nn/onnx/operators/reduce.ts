@@ -26,7 +26,7 @@ function reduction(
     if (step.network.batchSize === 1 && dims.some((d) => isBatchDim(x.shape[d])))
       throw step.fault('reduces the batch dimension of a file with batch size 1', 'other dimensions', formatShape(x.shape))
     const source = from(step, x)
-    const value = dims.length === 0 ? source : step.add(op, [source], { dims })
+    const value = dims.length === 0 ? source : step.reduce(op, source, dims)
     const isKept = step.attributes.int('keepdims', 1) === 1
     const kept = x.shape.map((extent, d) => (dims.includes(d) ? 1 : extent))
     return finish(step, isKept ? step.reshape(value, kept) : value)

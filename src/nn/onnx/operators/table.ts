@@ -2,8 +2,10 @@ import type { Reader } from '../step.ts'
 import * as activations from './activations.ts'
 import * as arithmetic from './arithmetic.ts'
 import * as arrange from './arrange.ts'
+import { assignMasked } from './assignments.ts'
 import { conv, convTranspose } from './conv.ts'
 import { einsum } from './einsum.ts'
+import { embeddingBag } from './embedding-bag.ts'
 import * as indexing from './indexing.ts'
 import { alsoForIntegers, cumSum } from './integers.ts'
 import { negativeLogLikelihood, softmaxCrossEntropy } from './losses.ts'
@@ -59,6 +61,9 @@ export const readers: Readonly<Record<string, Reader>> = {
   Sign: alsoForIntegers(arithmetic.sign, 1),
   Sin: arithmetic.plain('sin'),
   Cos: arithmetic.plain('cos'),
+  Tan: arithmetic.tan,
+  Sinh: arithmetic.hyperbolic('sub'),
+  Cosh: arithmetic.hyperbolic('add'),
   Floor: arithmetic.plain('floor'),
   Ceil: arithmetic.ceil,
   Round: arithmetic.plain('round'),
@@ -117,13 +122,20 @@ export const readers: Readonly<Record<string, Reader>> = {
   ArgMax: indexing.argExtreme(1),
   ArgMin: indexing.argExtreme(-1),
   OneHot: indexing.oneHot,
+  EyeLike: indexing.eyeLike,
   Trilu: indexing.trilu,
   Identity: identity,
   Dropout: dropout,
 }
 
 /** Readers for the nodes of `joinNodes`. */
-export const joinedReaders: Readonly<Record<string, Reader>> = { Piece: piece, Linear: linear, RandomMask: randomMask }
+export const joinedReaders: Readonly<Record<string, Reader>> = {
+  Piece: piece,
+  Linear: linear,
+  RandomMask: randomMask,
+  AssignMasked: assignMasked,
+  EmbeddingBag: embeddingBag,
+}
 
 /** Readers for `ai.onnx.ml`, which exports from scikit-learn use. `ZipMap` only adds class names to the scores, so it is skipped. */
 export const learningReaders: Readonly<Record<string, Reader>> = { Scaler: arithmetic.scaler, ZipMap: same }
