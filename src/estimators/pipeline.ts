@@ -12,7 +12,7 @@ import type { TargetUse } from '../data/preprocessing/fit-target.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { Transformer, type TransformerJSON } from '../data/preprocessing/transformer.ts'
 import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
-import { resumesUnsplitPreparation } from '../run/launch/same-rows.ts'
+import { resumesOlderRun } from '../run/launch/same-rows.ts'
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
 import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
@@ -106,7 +106,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       const step = given === 'auto' ? preparationFor(last, rows, { y, resume: how.resume, hasMoreSteps }) : given.clone()
       if (!(step instanceof Transformer))
         rows = transformed(await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how)), rows)
-      else rows = withoutSplits(resumesUnsplitPreparation(how.resume), () => fitTransformer(step, rows, y as Target | undefined, last))
+      else rows = withoutSplits(resumesOlderRun(how.resume), () => fitTransformer(step, rows, y as Target | undefined, last))
       before.push(step)
     }
     const { partition, [onSummarised]: onFitted }: FitOptions & TimedOptions = how

@@ -6,7 +6,7 @@ import { legacyPreparation } from '../data/preprocessing/legacy-preparation.ts'
 import { type TableRows, tableOf } from '../data/preprocessing/table.ts'
 import type { AutomaticTarget } from '../data/preprocessing/telling-gaps.ts'
 import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
-import { resumesLegacyPreparation, resumesUnsplitPreparation } from '../run/launch/same-rows.ts'
+import { resumesLegacyPreparation, resumesOlderRun } from '../run/launch/same-rows.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import type { AnyEstimator } from './table.ts'
 
@@ -38,7 +38,7 @@ export function preparationFor(
   if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
   const target = targetFor(estimator, rows, y as FitTarget | undefined)
   const takes = hasMoreSteps ? estimator.takes : inputOf(estimator)
-  return withoutSplits(resumesUnsplitPreparation(resume), () => automaticPreparation(rows, takes, embedded, target))
+  return withoutSplits(resumesOlderRun(resume), () => automaticPreparation(rows, takes, embedded, target))
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */

@@ -9,9 +9,10 @@ import { GraphBuilder, type Value } from './graph/builder.ts'
 import { elementCount, type Graph, type Node, type NodeOf, parameterPrefix } from './graph/graph.ts'
 import { prune } from './graph/prune.ts'
 import { type Kind, kinds, required, requireOptions } from '../base/option-checks.ts'
-import { matcherOf } from './freeze.ts'
+import { byFormerName, matcherOf } from './freeze.ts'
 import { initialise } from './initialise.ts'
 import { type InputShapes, Model } from './model.ts'
+import { noteChange } from './older-import.ts'
 import { init, parameterLength, type ParameterSpec } from './parameter.ts'
 import type { Weighted } from './replace-head.ts'
 import { derivedFrom } from '../base/memory/mapped.ts'
@@ -56,7 +57,7 @@ export function adapt<I extends InputShapes>({ model, values }: Weighted<I>, opt
   if (hasAdapters(model)) throw new ConfigError(`adapt: ${model.name} already has adapters — expected a plain model (merge them first)`)
   const { rank, alpha = 2 * rank, layers, seed = 1 } = options
   const head = model.parameters.findLast(({ name }) => isOfHead(name) && name.endsWith('.weight'))?.name.replace(/\.weight$/, '')
-  const targets = chosen(model.name, targetsOf(model, head), layers)
+  const targets = chosen(model, targetsOf(model, head), layers)
   const factors = new Map(targets.map((target) => [target.weight.name, factorsOf(target, rank)]))
   const added = [...factors.values()].flat()
   const fresh = Object.fromEntries(added.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
@@ -76,7 +77,9 @@ export function adapt<I extends InputShapes>({ model, values }: Weighted<I>, opt
   }
   const isHead = ({ name }: ParameterSpec): boolean => head !== undefined && [`${head}.weight`, `${head}.bias`].includes(name)
   const parameters = model.parameters.flatMap((spec) => [isHead(spec) ? spec : held(spec), ...(factors.get(spec.name) ?? [])])
-  return { model: new Model({ ...model.toJSON(), inputs: model.inputs, graph, parameters }), values: { ...values, ...fresh } }
+  const result = new Model({ ...model.toJSON(), inputs: model.inputs, graph, parameters })
+  noteChange(model, result, adapt, options)
+  return { model: result, values: { ...values, ...fresh } }
 }
 
 /**
@@ -95,6 +98,7 @@ export function merge<I extends InputShapes>({ model, values }: Weighted<I>): We
     const rows = plain.parameters.find((spec) => spec.name === name)!.shape[0]!
     merged[name] = plusProduct(valuesOf(product), valuesOf(left), valuesOf(right), { rows, groups: groupsOf(product), factor })
   }
+  noteChange(model, plain, merge)
   return { model: plain, values: merged }
 }
 
@@ -153,9 +157,9 @@ function targetsOf({ graph, parameters }: Model, head: string | undefined): Targ
   })
 }
 
-function chosen(model: string, targets: readonly Target[], layers: AdaptOptions['layers']): readonly Target[] {
+function chosen(model: Model, targets: readonly Target[], layers: AdaptOptions['layers']): readonly Target[] {
   if (targets.length === 0) {
-    throw new ConfigError(`adapt: ${model} has no layer to adapt — expected a dense layer or a convolution besides the head`)
+    throw new ConfigError(`adapt: ${model.name} has no layer to adapt — expected a dense layer or a convolution besides the head`)
   }
   if (layers === undefined) {
     const trained = targets.filter(({ weight }) => weight.update !== 'nothing')
@@ -165,6 +169,8 @@ function chosen(model: string, targets: readonly Target[], layers: AdaptOptions[
     const matching = (each: string): Target[] => targets.filter(({ layer, weight }) => [layer, weight.name].some(matcherOf(each)))
     const found = matching(pattern)
     if (found.length > 0) return found
+    const renamed = byFormerName(model, (name) => [name, name.replace(/\.weight$/, '')].some(matcherOf(pattern)))?.flatMap(matching)
+    if (renamed?.length) return renamed
     const names = [...targets.slice(0, 8).map(({ layer }) => layer), ...(targets.length > 8 ? ['…'] : [])]
     const near = [`*.${pattern}`, `${pattern}.*`].find((each) => matching(each).length > 0)
     const hint = near === undefined ? '* matches any characters' : `did you mean ${near}?`

@@ -33,7 +33,7 @@ export const hasOwnLoss = ({ graph }: Pick<Model, 'graph'>): boolean => graph.ou
 /** A forward graph without the model's own loss and its labels. All parameters stay. */
 export function withoutLoss(graph: Graph): Graph {
   if (!hasOwnLoss({ graph })) return graph
-  const outputs = graph.outputs.filter(({ name }) => name !== 'loss')
+  const outputs = graph.outputs.filter(({ name }) => name !== 'loss' && name !== 'prediction')
   return { ...graph, inputs: graph.inputs.filter(({ name }) => name !== 'target'), nodes: ancestorsOf(graph.nodes, outputs).nodes, outputs }
 }
 

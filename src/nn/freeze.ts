@@ -2,6 +2,8 @@ import { ConfigError } from '../base/errors.ts'
 import { parameterPrefix } from './graph/graph.ts'
 import { type Kind, requireKind } from '../base/option-checks.ts'
 import { type InputShapes, Model } from './model.ts'
+import { noteChange } from './older-import.ts'
+import type { Weighted } from './replace-head.ts'
 
 /**
  * Returns a copy of the model in which training does not change the matching parameters. A batch norm with frozen running statistics uses
@@ -15,6 +17,8 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
   const fits = patterns.map((each) => {
     const fit = matcherOf(each)
     if (model.parameters.some(({ name }) => fit(name))) return fit
+    const renamed = byFormerName(model, fit)
+    if (renamed) return (name: string) => renamed.includes(name)
     const names = model.parameters.map(({ name }) => name)
     const beginning = names.some((name) => name.startsWith(`${each}.`))
     const hint = beginning ? `did you mean ${each}.*?` : '* matches any characters'
@@ -28,7 +32,17 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
   )
   const isFrozen = (name: string): boolean => fitting(name) || twins.some((pair) => pair.includes(name) && pair.some(fitting))
   const parameters = model.parameters.map((spec) => (isFrozen(spec.name) ? { ...spec, update: 'nothing' as const } : spec))
-  return new Model({ ...model.toJSON(), inputs: model.inputs, parameters })
+  const frozen = new Model({ ...model.toJSON(), inputs: model.inputs, parameters })
+  noteChange(model, frozen, freezeWeighted, patterns)
+  return frozen
+}
+
+const freezeWeighted = ({ model, values }: Weighted, patterns: readonly string[]): Weighted => ({ model: freeze(model, patterns), values })
+
+/** The parameters whose names in tutti 0.4 match. Undefined if no such name does. */
+export function byFormerName({ stateDict }: Model, matches: (name: string) => boolean): string[] | undefined {
+  const found = Object.entries(stateDict?.formerNames ?? {}).filter(([name]) => matches(name))
+  return found.length === 0 ? undefined : found.flatMap(([, parameters]) => parameters)
 }
 
 const patternKind: Kind = {

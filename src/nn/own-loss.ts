@@ -1,14 +1,17 @@
 /**
  * A model may compute its own loss. Its graph then has the output `loss`, float32 `[batch]`, and reads all its labels from the columns of the
  * input `target`. Systems transform such a graph like any other, and `inferenceForm` removes both.
+ *
+ * If the first output of a file is a loss without labels, `output` is that loss, too. The next one waits as `prediction` until training.
  */
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
+import { isDataset } from '../data/dataset.ts'
 import { hasOwnLoss, withoutLoss } from './forms.ts'
 import { GraphBuilder, type Value } from './graph/builder.ts'
-import { elementsPerSample, formatShape, isBatchDim, parameterPrefix, type Shape } from './graph/graph.ts'
+import { elementsPerSample, formatShape, isBatchDim, outputNamed, parameterPrefix, type Shape } from './graph/graph.ts'
 import { ancestorsOf } from './graph/prune.ts'
-import { addJoined, copyNodes } from './join-inputs.ts'
+import { addJoined, copyNodes, joinedInputs, joinedParts } from './join-inputs.ts'
 import { Model } from './model.ts'
 
 /**
@@ -48,10 +51,33 @@ export function joinLabels(model: Model): Model {
   return new Model({ ...model.toJSON(), inputs: Object.fromEntries(others), graph: builder.build() })
 }
 
+/** The model whose `output` is its waiting `prediction`, if it has one. */
+export function withPrediction(model: Model): Model {
+  const prediction = model.graph.outputs.find(({ name }) => name === 'prediction')
+  if (!prediction) return model
+  const outputs = [outputNamed(model.graph, 'loss'), { ...prediction, name: 'output' }]
+  return joinLabels(new Model({ ...model.toJSON(), graph: { ...model.graph, outputs } }))
+}
+
+/** Whether a model has a loss, and it is surely meant as one. The only output for a single input may also be a predicted loss of money. */
+export function prefersOwnLoss(model: Model): boolean {
+  if (!hasOwnLoss(model)) return false
+  const { graph } = withPrediction(model)
+  const [loss, output] = [outputNamed(graph, 'loss').value, outputNamed(graph, 'output').value]
+  const isOutput = loss === output || graph.nodes.some(({ id, op, inputs }) => id === loss && op === 'reduceMean' && inputs[0] === output)
+  return !isOutput || Object.keys(model.inputs).length > 1 || joinedInputs(model).length > 1
+}
+
 /** The number of labels that the loss of a model reads for each row. */
 export function labelWidth({ graph }: Pick<Model, 'graph'>): number {
   const target = graph.inputs.find(({ name }) => name === 'target')
   return target ? elementsPerSample(target.shape) : 0
+}
+
+/** Whether rows are an object of arrays by name, in which one has the name of a label. */
+export function namesLabels(model: Model, rows: unknown): boolean {
+  if (!hasOwnLoss(model) || typeof rows !== 'object' || rows === null || isDataset(rows)) return false
+  return joinedParts(model.graph, 'target').some(({ name }) => Object.hasOwn(rows, name))
 }
 
 /** The model without its loss. The parameters that only the loss reads are frozen, so that an export still has them. */

@@ -30,6 +30,7 @@ import { ownersOf } from './owners.ts'
 import { measureCosts, type MeasureOptions } from './plan/measured-costs.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, prepareModelAndRows, recipeOf, type TrainPlan } from './prepare/train-plan.ts'
+import { olderModel } from './prepare/older-model.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
@@ -46,6 +47,8 @@ export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export async function train(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
   using _warnings = warningScope()
+  const older = olderModel((given as Partial<TrainSpec> | undefined)?.model, given as TrainSpec)
+  if (older) return await train({ ...(given as TrainSpec), model: await older }, options)
   const sites = ownersOf((given as Partial<TrainSpec> | undefined)?.data)?.delegate
   if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)

@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
-import { data, loadModel, optim, train, type TrainedModel } from '../../dist/index.js'
+import { data, loadModel, optim, train, type TrainedModel, type TrainSpec } from '../../dist/index.js'
 import { readSafetensors } from '../../src/base/files/safetensors.ts'
 import type { StoredTensor } from '../../src/nn/tensor-names.ts'
 import { tutti } from '../cli/run-command.ts'
@@ -47,7 +47,11 @@ function open(name: string) {
 }
 
 /** Takes the three steps, and saves the model. @returns the warnings about PyTorch */
-async function takeSteps({ model, dataset }: ReturnType<typeof open>, system = 'solo'): Promise<string[]> {
+async function takeSteps(
+  { model, dataset }: { readonly model: TrainedModel; readonly dataset: TrainSpec['data'] },
+  system = 'solo',
+  loss: NonNullable<TrainSpec['loss']> = 'mean-squared-error',
+): Promise<string[]> {
   // The warnings of earlier calls arrive first.
   await setImmediate()
   const warnings: string[] = []
@@ -55,14 +59,14 @@ async function takeSteps({ model, dataset }: ReturnType<typeof open>, system = '
   process.on('warning', listen)
   onTestFinished(() => void process.off('warning', listen))
   const recipe = {
-    loss: 'mean-squared-error',
+    loss,
     optimizer: optim.sgd({ learningRate: 0.05 }),
     globalBatchSize: rows,
     until: { steps: 3 },
   } as const
   const run = await train({ model, data: dataset, ...recipe, system, workers: system === 'solo' ? 1 : 2, intraOpThreads: 1 })
   run.model.save(saved)
-  return warnings.filter((text) => /PyTorch|ONNX/.test(text))
+  return warnings.filter((text) => /PyTorch|ONNX|labels/.test(text))
 }
 
 const exportState = () => tutti('export', saved, '-o', exported, '--names', 'hugging-face')
@@ -140,15 +144,13 @@ it('names a new head, also if the old one had the same name', slow, async () => 
   expect((await returnedState())['head.weight']!.shape).toEqual([7, 6])
 })
 
-it('resumes a run of version 0.4 with the parameters that it had guessed', slow, async () => {
-  const [file, table, out] = [fileOf('gru.default'), join(home, 'rows.csv'), join(home, 'older')]
-  const cells = (row: number) => Array.from({ length: 30 }, (_, i) => Math.sin(row + i * i))
-  writeFileSync(table, Array.from({ length: 20 }, (_, row) => [...cells(row), row % 2].join()).join('\n'))
-  loadModel(file, { guessParameters: true }).save(file)
-  expect(await tutti('run', '--model', file, '--data', table, '--steps', '2', '--out', out)).toMatchObject({ exitCode: 0 })
-  const settings = JSON.parse(readFileSync(join(out, 'command.json'), 'utf8')) as object
-  expect(settings).toMatchObject({ guessParameters: false })
-  writeFileSync(join(out, 'command.json'), JSON.stringify({ ...settings, model: fileOf('gru.default'), guessParameters: undefined }))
-  expect(await tutti('run', '--resume', out, '--steps', '3')).toMatchObject({ exitCode: 0 })
-  expect(Object.keys(loadModel(out).values).join()).not.toContain('weight_ih')
+it.each([
+  [0, [expect.stringContaining('the labels equal the input input_ids')]],
+  [1, []],
+])('warns only of unshifted labels: a shift of %i', slow, async (shift, expected) => {
+  const { model, features, dataset } = open('llama')
+  const tokenAt = (row: number, step: number) => (step < 6 && features[12 * row + step]) || -100
+  const values = Int32Array.from({ length: rows * 6 }, (_, i) => tokenAt(Math.floor(i / 6), (i % 6) + shift))
+  const labelled = { ...dataset, target: { dtype: 'int32', shape: [rows, 6], values } as const }
+  expect(await takeSteps({ model, dataset: labelled }, 'solo', 'cross-entropy')).toEqual(expected)
 })

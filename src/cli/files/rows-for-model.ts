@@ -14,6 +14,7 @@ import { elementCount, elementsPerSample, outputNamed } from '../../nn/graph/gra
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { joinedParts } from '../../nn/join-inputs.ts'
 import { arrayNamed, type ArrayShapes, inputArrays, namedInputs, requireArrays } from '../../nn/inference/match-arrays.ts'
+import { prefersOwnLoss } from '../../nn/own-loss.ts'
 import type { RunSettings } from '../options/run-options.ts'
 import { parseCells } from '../terminal/parse.ts'
 import type { FileSettings } from './load-data.ts'
@@ -41,7 +42,7 @@ export async function withSeveralTargets(path: string, settings: Settings): Prom
 export async function readingFor(trained: TrainedModel, path: string, given: Settings): Promise<Settings> {
   const { model, table } = trained
   const settings = await withSeveralTargets(path, given)
-  const isOwn = hasOwnLoss(model) && (settings.loss ?? 'model') === 'model'
+  const isOwn = settings.loss === undefined ? prefersOwnLoss(model) : settings.loss === 'model' && hasOwnLoss(model)
   const takesArrays = !(table.text ?? table.image ?? table.preparation ?? table.columns) && (await findReader(path)).id === 'numpy'
   const arrays = takesArrays && !settings.isUntyped ? await arrayShapes(path) : undefined
   if (!arrays) return isOwn && joinedParts(model.graph, 'target').length === 0 ? { target: 'none', ...settings } : settings

@@ -124,9 +124,7 @@ const namingFlags = (flags: object): object =>
   Object.fromEntries(Object.entries(flags).filter(([name]) => /^(data|query|target|model|estimator|adapt|freeze|split|ignore)$/.test(name)))
 
 function optionsOfFit({ flags: { set, systemSet, ...flags }, fingerprint }: RecordedFit, dir: string): object {
-  const shaping = Object.entries(flags).filter(
-    ([name]) => !/^(out|save|force|json|quiet|resume|resumeOrStart|isUntyped|guessParameters)$/.test(name),
-  )
+  const shaping = Object.entries(flags).filter(([name]) => !/^(out|save|force|json|quiet|resume|resumeOrStart|isUntyped)$/.test(name))
   return {
     ...Object.fromEntries(shaping),
     ...{ set: Object.fromEntries(set ?? []), systemSet: Object.fromEntries(systemSet ?? []), dataHash: fingerprint.slice(0, 12) },

@@ -102,7 +102,7 @@ export class FitFolder {
     const changed = !hasFingerprint(this.#table, fitted.rows) ? 'rows' : script && script !== this.#script() ? 'options' : undefined
     if (changed === undefined) return { path: this.file.path, seconds: fitted.seconds }
     const what = changed === 'rows' ? 'the data has' : 'the options have'
-    const advice = changed === 'rows' ? olderReading(readConfig(this.#dir)) : ''
+    const advice = changed === 'rows' ? olderReading(this.#dir) : ''
     throw new CheckpointError(
       `resume: ${what} changed since ${this.#dir} was written — expected the same ${changed}, got others (start a new fit${advice})`,
     )

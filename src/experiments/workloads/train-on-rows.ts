@@ -11,7 +11,8 @@ import { defaultModelFor, imageModel, isModelName, ownDefaults, plainModel, work
 import { trainSpec } from './run.ts'
 import { tableWorkload } from './table-workload.ts'
 import { findSystem } from '../../systems/index.ts'
-import { resumesUnsplitPreparation } from '../../run/launch/same-rows.ts'
+import { resumesOlderRun } from '../../run/launch/same-rows.ts'
+import { olderModel } from '../../run/prepare/older-model.ts'
 import { pairColumns, translatorWorkload } from './translator.ts'
 
 /** Options of `runWorkload` for your own dataset. */
@@ -31,7 +32,7 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const { model: chosen, adapt, freeze, ...others } = options
   const { system: named = automatic, seed, rows: most = all.rows } = others
   const system = named === automatic ? undefined : findSystem(named)
-  const model = chosen ?? defaultModelFor(system, others.train?.optimizer?.kind)
+  const model = (await olderModel(chosen, others)) ?? chosen ?? defaultModelFor(system, others.train?.optimizer?.kind)
   const isTrained = model instanceof TrainedModel
   const isTranslator = model === ownDefaults.translator.name
   if (typeof model === 'string' && !isModelName(model) && !isTranslator) {
@@ -46,7 +47,7 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const name = typeof model === 'string' ? model : isTrained ? (model.origin?.name ?? model.model.name) : model.name || 'model'
   const id = run.workload ?? workloadName(name, all.name)
   // A run of tutti 0.4.0 or older knew only running text.
-  const findsNoAnswers = resumesUnsplitPreparation(others.resume)
+  const findsNoAnswers = resumesOlderRun(others.resume)
   const { workload, data } = isTranslator
     ? translatorWorkload(rows, pairColumns(rows), id, others)
     : isTrained

@@ -7,6 +7,8 @@ import { adapt, type AdaptOptions, merge } from '../adapt.ts'
 import type { Origin } from '../onnx/metadata.ts'
 import { freeze } from '../freeze.ts'
 import type { Model } from '../model.ts'
+import { olderImports } from '../older-import.ts'
+import { namesLabels } from '../own-loss.ts'
 import { decodeFile, readBeside } from '../pretrained/onnx-file/decode-file.ts'
 import { importDecoded } from '../onnx/import-decoded.ts'
 import { type ImportedModel, importOnnx, type ImportOptions } from '../onnx/read.ts'
@@ -35,6 +37,9 @@ export const importOptions = { name: kinds.text, dims: kinds.object, output: kin
 /** The values of loaded models whose `values` has never been read. They cannot have changed, so predictions need not compare them. */
 const unseen = new WeakMap<TrainedModel, TrainedModel['values']>()
 
+/** The models that have the values of their files. */
+const loaded = new WeakSet<TrainedModel>()
+
 /** A model with its parameter values. Training returns one, and can continue from one. */
 export class TrainedModel implements AsyncDisposable {
   readonly model: Model
@@ -46,6 +51,7 @@ export class TrainedModel implements AsyncDisposable {
   readonly #kept = new KeptPredictor()
   readonly #keptForFew = new KeptPredictor()
   #answerer: Answerer | undefined
+  #older: TrainedModel | undefined
 
   constructor(model: Model, values: Readonly<Record<string, Float32Array>>, table: ModelTable = {}) {
     this.model = model
@@ -84,6 +90,7 @@ export class TrainedModel implements AsyncDisposable {
    */
   async predict(rows: TableRows | InputRows, given: PredictorOptions & GenerationOptions = {}): Promise<Predictions> {
     if (generates(this) && (!areTokens(rows) || (Array.isArray(rows) && rows.length === 0))) return this.#generate(rows, given)
+    if (loaded.has(this) && olderImports.has(this.model) && namesLabels(this.model, rows)) return this.#predictWithLabels(rows, given)
     const [options, stop] = moveSignal('predict', given, {})
     const isFree = kinds.object.fits(options) && options.batchSize === undefined
     const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined, options.intraOpThreads) : undefined
@@ -104,13 +111,20 @@ export class TrainedModel implements AsyncDisposable {
     return this.#answerer
   }
 
+  /** For tutti 0.4, the labels of a file's loss were inputs, and the answer was the first output. */
+  async #predictWithLabels(rows: TableRows | InputRows, options: PredictorOptions): Promise<Predictions> {
+    const { model, values } = this.#older ?? (await olderImports.get(this.model)!())
+    this.#older ??= new TrainedModel(model, values)
+    return this.#older.predict(rows, options)
+  }
+
   async #generate(rows: unknown, options: PredictorOptions & GenerationOptions): Promise<Predictions> {
     return (await import('./generation/generate.ts')).generate(this, rows, options)
   }
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
   async close(): Promise<void> {
-    await Promise.all([this.#kept.close(), this.#keptForFew.close()])
+    await Promise.all([this.#kept.close(), this.#keptForFew.close(), this.#older?.close()])
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -201,7 +215,7 @@ export function loadModel(from: string, options: Omit<ImportOptions, 'external'>
   const path = statSync(from, { throwIfNoEntry: false })?.isDirectory() ? join(from, 'model.onnx') : from
   const name = basename(path).replace(/\.onnx$/, '')
   try {
-    return networkOf(importDecoded(decodeFile(path), { name, ...options, external: readBeside(path) }))
+    return networkOf(importDecoded(() => decodeFile(path), { name, ...options, external: readBeside(path) }))
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) {
       refuseEstimator(join(from, 'model.safetensors'), error)
@@ -222,6 +236,7 @@ function networkOf({ model, values, table = {} }: ImportedModel): TrainedModel {
     const { preparation, ...known } = table
     const prepared = preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known
     const network = new TrainedModel(model, values, prepared)
+    loaded.add(network)
     unseen.set(network, values)
     const reveal = (value = values): TrainedModel['values'] => {
       unseen.delete(network)

@@ -10,7 +10,7 @@ export interface ImportOptions {
   readonly dims?: Readonly<Record<string, number>>
   /** The output to use if the file has several (default: the first). */
   readonly output?: string
-  /** Ignores PyTorch's list of parameters and its dropout, as tutti 0.4 did. The checkpoints of that version need it. */
+  /** Ignores PyTorch's list of parameters, its dropout and its loss, as tutti 0.4 did. */
   readonly guessParameters?: boolean
   /** Reads the weights that a large model stores in an external data file. */
   readonly external?: ReadExternal

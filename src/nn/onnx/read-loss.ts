@@ -1,5 +1,6 @@
 import { DataError, TuttiError } from '../../base/errors.ts'
 import { warn } from '../../base/warn.ts'
+import { isBatchDim } from '../graph/graph.ts'
 import { lossOfRows } from '../own-loss.ts'
 import type { Network } from './network.ts'
 
@@ -24,4 +25,17 @@ export function readLoss(network: Network, readNodes: () => void, isRequired: bo
     if (isRequired) throw new DataError(`import: the output loss cannot be used: ${text}`, {}, error)
     warn(`import: the output loss is left out: ${text}`)
   }
+}
+
+/** Adds the output that a model predicts once it has been trained with its loss. If that cannot be read, the model keeps predicting the loss. */
+export function readPrediction(network: Network, readNodes: () => void, name: string): void {
+  try {
+    readNodes()
+  } catch (error) {
+    if (!(error instanceof TuttiError)) throw error
+    warn(`import: the output ${name} is left out: ${error.message.replace(/^import: /, '')}`)
+  }
+  const result = network.get(name)
+  if (result?.kind === 'computed' && result.value.dtype === 'float32' && isBatchDim(result.value.shape[0]))
+    network.builder.output('prediction', result.value)
 }

@@ -30,15 +30,14 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
   if (data && hasGivenHash(data, first.givenHash)) return
   const [expected, got] = first.rows === rows ? ['the same rows', 'others'] : [`${first.rows} training rows`, rows]
   throw new CheckpointError(
-    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run${olderReading(first)})`,
+    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run${olderReading(dir)})`,
     { expected: first.givenHash, got: givenHash },
   )
 }
 
 /** A command repeats the reading of its first part, but a script reads its rows itself. */
-export function olderReading(first: RunConfig | undefined): string {
-  const hasGuessed = /^0\.[1-4]\./.test(first?.machine.versions['tutti'] ?? '')
-  return hasGuessed
+export function olderReading(dir: string): string {
+  return resumesOlderRun(dir)
     ? '; to read as the older tutti did, set guessTypes: true for Parquet, Arrow or PostgreSQL, and olderDates: true for dates such as 6/15/45 or Jan-24'
     : ''
 }
@@ -57,5 +56,5 @@ export function preparationVersionOf(resume: string | undefined): number {
 /** Whether the run in this folder began with tutti 0.3.0 or earlier, whose automatic preprocessing gave other columns. */
 export const resumesLegacyPreparation = (resume: string | undefined): boolean => preparationVersionOf(resume) === 1
 
-/** Whether the run in this folder began with tutti 0.4.0 or earlier, which fitted the preprocessing of a large table as one split. */
-export const resumesUnsplitPreparation = (resume: string | undefined): boolean => preparationVersionOf(resume) <= 2
+/** Whether the run in this folder began with tutti 0.4.0 or earlier. Its checkpoint needs the rows and the model of that version. */
+export const resumesOlderRun = (resume: string | undefined): boolean => preparationVersionOf(resume) <= 2

@@ -40,6 +40,8 @@ const partitions = {
 /** Checks each option on its own. `check-combination.ts` checks them against each other. @throws {ConfigError} */
 export function checkTrainSpec(spec: TrainSpec): void {
   requireOptions('train', spec, trainOptions)
+  if (kinds.object.fits(spec.model) && 'takesColumns' in spec.model)
+    throw new ConfigError("train: an OnnxModel only predicts — expected a network (load the file with kind: 'network')")
   requireKind('train', 'model', modelKind, spec.model)
   requireKind('train', 'data', dataKind, spec.data)
   if (spec.prepare !== undefined) requireKind('train', 'prepare', prepareKind, spec.prepare)

@@ -12,7 +12,7 @@ import type { ModelTable } from '../../nn/inference/model-rows.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { type LossName, namesClasses, rowsOfLogits } from '../../nn/losses.ts'
 import type { Model } from '../../nn/model.ts'
-import { withoutOwnLoss } from '../../nn/own-loss.ts'
+import { prefersOwnLoss, withoutOwnLoss, withPrediction } from '../../nn/own-loss.ts'
 import { traceLoss } from '../../nn/trace-loss.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { checkClasses } from './check-rows.ts'
@@ -23,7 +23,7 @@ const bare = (model: Model | TrainedModel): Model => (model instanceof TrainedMo
 /** The loss of a run that names none. */
 export function defaultLoss(model: TrainSpec['model'] | undefined, { classes, target }: Dataset): LossName {
   const known = typeof model === 'object' ? bare(model) : undefined
-  if (known && hasOwnLoss(known)) return 'model'
+  if (known && (target ? prefersOwnLoss(known) : hasOwnLoss(known))) return 'model'
   if (model instanceof TrainedModel && model.table.labels && target?.shape[1] === model.table.labels.length) return 'binary-cross-entropy'
   const hasNumbers = known && target && namesClasses(target, outputNamed(known.graph, 'output').shape)
   return classes || hasNumbers ? 'cross-entropy' : 'mean-squared-error'
@@ -66,7 +66,7 @@ function withModelsLoss(spec: TrainSpec): TrainSpec {
     ...(needsNumbers && { data: asNumbered(data) }),
     ...(needsNumbers && typeof validation === 'object' && { validation: asNumbered(validation) }),
     ...((loss === 'model' || loss === 'binary-cross-entropy') && { loss }),
-    model: loss === 'model' ? model : withGraph(model, withoutOwnLoss(bare(model))),
+    model: withGraph(model, loss === 'model' ? withPrediction(bare(model)) : withoutOwnLoss(bare(model))),
   }
 }
 

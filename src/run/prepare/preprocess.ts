@@ -20,7 +20,7 @@ import { partWidths } from '../../data/preprocessing/fitted.ts'
 import { legacyPreparation } from '../../data/preprocessing/legacy-preparation.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { withoutSplits } from '../../data/preprocessing/passes/unsplit.ts'
-import { resumesLegacyPreparation, resumesUnsplitPreparation } from '../launch/same-rows.ts'
+import { resumesLegacyPreparation, resumesOlderRun } from '../launch/same-rows.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../nn/inference/model-rows.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
@@ -43,7 +43,7 @@ export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'val
  * @returns the new spec, and what the trained model needs to accept raw rows
  */
 export const preprocess = (spec: TrainSpec): ReturnType<typeof prepareSpec> =>
-  withoutSplits(resumesUnsplitPreparation(spec.resume), () => prepareSpec(spec))
+  withoutSplits(resumesOlderRun(spec.resume), () => prepareSpec(spec))
 
 function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
   readonly spec: PreparedSpec
@@ -54,7 +54,7 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
   const learned = given instanceof TrainedModel ? given.table : {}
   const known = learned.preparation
   const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes, origin: learned.origin })
-  const hasAnswers = given instanceof TrainedModel && learnsAnswers(given, all) && !resumesUnsplitPreparation(others.resume)
+  const hasAnswers = given instanceof TrainedModel && learnsAnswers(given, all) && !resumesOlderRun(others.resume)
   const [raw, validation] = heldOut(all, scored, others.seed, hasAnswers)
   const spec = { ...others, data: raw }
   const { origin, text, image } = learned
@@ -75,7 +75,7 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     const { model } = given as TrainedModel
     // The target of a language model may be its answers, which differ between the sets.
     const sets = predictsTokens(model) ? { data: raw, ...(validation && { validation }) } : scoredAlike({ data: raw, validation })
-    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, resumesUnsplitPreparation(others.resume))
+    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, resumesOlderRun(others.resume))
     const { classes } = tokens.data
     const defaults =
       predictsTokens(model) &&

@@ -45,6 +45,7 @@ import { fixedCosts } from './fixed-costs.ts'
 import { defaultPartition, networkRows } from './job-rows.ts'
 import { defaultLoss, preprocessWithLoss } from './objective.ts'
 import type { PreparedSpec } from './preprocess.ts'
+import { warnOfUnshiftedLabels } from './unshifted-labels.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 
 /** The assumed speed of a worker on `virtual`, in floating-point operations per second. It only drives the simulated clock. */
@@ -116,6 +117,8 @@ export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly
   const { data, validation } = spec
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
   if (!table.origin || model.stateDict?.tensors) for (const text of stateDictWarnings(model, table.preparation !== undefined)) warn(text)
+  // The loss of a file may shift the labels itself.
+  if (model.stateDict && (spec.loss !== 'model' || typeof given.loss === 'function')) warnOfUnshiftedLabels(model, data)
   return { spec, model, whole: whole ?? model, data, table, rows: [data, validation, data.test].filter((set) => set !== undefined) }
 }
 

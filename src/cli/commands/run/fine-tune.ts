@@ -65,8 +65,9 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
   return { ...made, model: pinnedName(settings.model!, given) }
 }
 
+/** A run that tutti 0.4 has started needs the parameters which that version found in an ONNX file. */
 export async function openTrained(
-  { model: name = '', maxTokens, imageSize, guessParameters }: RunSettings & { readonly guessParameters?: boolean },
+  { model: name = '', maxTokens, imageSize, isUntyped: guessParameters }: RunSettings & { readonly isUntyped?: boolean },
   output: Output,
 ): Promise<TrainedModel> {
   if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize, guessParameters }), output)

@@ -43,7 +43,7 @@ import { languageColumns } from '../../../sites/coordinator/text-columns.ts'
 const atSites = [
   ...['group', 'epsilon', 'data', 'target', 'task', 'ignore', 'system', 'set', 'seed', 'model', 'adapt', 'freeze', 'maxTokens'],
   ...['epochs', 'steps', 'globalBatchSize', 'optimizer', 'learningRate', 'momentum', 'weightDecay', 'schedule', 'warmup'],
-  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy', 'isUntyped', 'guessParameters'],
+  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy', 'isUntyped'],
 ]
 
 export async function runAtSites(

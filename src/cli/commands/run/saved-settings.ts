@@ -17,17 +17,14 @@ export function rememberSettings(dir: string, settings: RunSettings): void {
 
 /** Whether the run in a folder has these settings. */
 export function hasSettings(dir: string, settings: RunSettings): boolean {
-  return textOf({ ...recallSettings(dir), ...olderImport }) === textOf({ ...settings, ...olderImport })
+  const anyVersion = { isUntyped: false }
+  return textOf({ ...recallSettings(dir), ...anyVersion }) === textOf({ ...settings, ...anyVersion })
 }
-
-/** Version 0.4 found other parameters in a file from PyTorch, and its checkpoints have those. */
-const olderImport = { guessParameters: true }
 
 function textOf(settings: RunSettings): string {
   const { system, data, model, environment, hostsFrom } = settings
   return settingsText({
     ...(data !== undefined && { isLegacy: false, isUntyped: false }),
-    ...(isTrained(model) && { guessParameters: false }),
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
@@ -47,5 +44,5 @@ export function recallSettings(dir: string): RunSettings {
     throw notResumable(dir, settingsFile, 'a run that `tutti run` started')
   // An injected fault has already happened, so it is not repeated.
   const { fault: _, ...settings } = remembered as RunSettings
-  return settings.data === undefined ? settings : { ...olderDefaults, ...(isTrained(settings.model) && olderImport), ...settings }
+  return settings.data === undefined ? settings : { ...olderDefaults, ...settings }
 }

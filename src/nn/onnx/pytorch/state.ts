@@ -1,4 +1,5 @@
 import type { StateDict, StateTensor } from '../../state-dict.ts'
+import { usableName } from '../names.ts'
 import type { Network } from '../network.ts'
 import type { FileGraph } from '../proto.ts'
 
@@ -8,7 +9,8 @@ import type { FileGraph } from '../proto.ts'
  */
 export function stateDictOf(network: Network, { module, producer }: FileGraph): StateDict | undefined {
   if (module === undefined) return producer === 'pytorch' ? {} : undefined
-  if (module.merged.length > 0) return { tensors: {}, merged: module.merged }
+  const formerNames = Object.fromEntries(Array.from(module.formerNames, ([name, keys]) => [name, keys.map(usableName)]))
+  if (module.merged.length > 0) return { tensors: {}, merged: module.merged, formerNames }
   const tensors: Record<string, StateTensor> = {}
   const absent: string[] = []
   const skipped = [...network.skipped]
@@ -19,5 +21,5 @@ export function stateDictOf(network: Network, { module, producer }: FileGraph): 
     else tensors[key] = tensor
     if (isMutated && !statistics.has(tensor?.parameter ?? '')) skipped.push(`the updates of ${key}`)
   }
-  return { tensors, absent, skipped }
+  return { tensors, absent, skipped, formerNames }
 }
