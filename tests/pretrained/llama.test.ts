@@ -5,8 +5,10 @@ import { data, loadModel, loadPretrained, optim, train, TrainedModel } from '../
 import { arrayConstructor } from '../../src/base/memory/dtype.ts'
 import { bindBatch } from '../../src/nn/graph/bind.ts'
 import { planSplit } from '../../src/nn/graph/transforms/split-layers.ts'
+import { PackedMatrices } from '../../src/base/kernels/packed-matrices.ts'
 import { Decoder } from '../../src/nn/inference/generation/decoder.ts'
 import { sampleToken } from '../../src/nn/inference/generation/sample-token.ts'
+import { loadPretrained as loadFromSource } from '../../src/nn/inference/load-pretrained.ts'
 import { compile } from '../../src/nn/runtime/compile.ts'
 import type { Buffers, Executable } from '../../src/nn/runtime/executable.ts'
 import { hasLibrary } from '../../src/nn/runtime/onednn/library.ts'
@@ -105,6 +107,36 @@ it('computes the same with packed weights as on ONNX Runtime, also with adapters
   })
   expect(packed).not.toEqual(plain)
   expect(largestDifference(packed!, plain!)).toBeLessThan(1e-4)
+})
+
+it('computes the same for many texts at once as for a few', async () => {
+  const model = await loadPretrained(tinyModel('llama'))
+  const sizes = { slots: 6, capacity: tokens.length, vocabulary: model.model.parameters[0]!.shape[0]!, intraOpThreads: 1 }
+  const [wide, narrow] = [true, false].map((mayVary) => {
+    using decoder = new Decoder(model, { ...sizes, mayVary })
+    for (let slot = 0; slot < sizes.slots; slot++) decoder.begin(slot, tokens.slice(0, 1 + slot))
+    decoder.step(sizes.slots)
+    decoder.append(1, tokens[2]!)
+    decoder.step(2)
+    return Float32Array.of(...decoder.logits(1), ...decoder.logits(5))
+  })
+  expect(wide).not.toEqual(narrow)
+  expect(largestDifference(wide!, narrow!)).toBeLessThan(1e-4)
+})
+
+it('packs the weights again only after the model was closed, or may have changed', async () => {
+  using pack = vi.spyOn(PackedMatrices, 'of')
+  using release = vi.spyOn(PackedMatrices.prototype, 'release')
+  const model = await loadFromSource(tinyModel('llama'))
+  const answer = () => model.predictRows(prompts, { tokens: 4, temperature: 0 })
+  const first = await answer()
+  expect(await answer()).toEqual(first)
+  expect([pack.mock.calls.length, release.mock.calls.length]).toEqual([1, 0])
+  await model.close()
+  expect(await answer()).toEqual(first)
+  model.values['block1.gate.weight']!.reverse()
+  expect(await answer()).not.toEqual(first)
+  expect([pack.mock.calls.length, release.mock.calls.length]).toEqual([3, 3])
 })
 
 it.runIf(hasLibrary())('has the same gradients of adapters on both backends', async () => {

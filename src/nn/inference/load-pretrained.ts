@@ -6,6 +6,7 @@ import { warn } from '../../base/warn.ts'
 import { olderImports } from '../older-import.ts'
 import type { PretrainedOptions as FileOptions } from '../pretrained/read-pretrained.ts'
 import { TrainedModel } from './trained-model.ts'
+import { watchValues } from './unseen-values.ts'
 
 /** Options of {@link loadPretrained}. */
 export interface PretrainedOptions extends FileOptions {
@@ -55,5 +56,6 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   if (textPair && (!table.text || column !== undefined))
     throw new ConfigError('loadPretrained: textPair does not apply — expected a model of texts, and no textColumn (leave it out)')
   if (textPair) return (await import('./with-two-texts.ts')).withTwoTexts(new TrainedModel(model, values, table), textPair)
-  return new TrainedModel(model, values, table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table)
+  const withColumn = table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table
+  return watchValues(new TrainedModel(model, values, withColumn))
 }

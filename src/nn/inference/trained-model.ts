@@ -23,6 +23,7 @@ import { areTokens } from '../pretrained/text-rows.ts'
 import { smallBatchFor } from './few-rows.ts'
 import { generates } from './generation/generates.ts'
 import { type GenerationOptions, generationOptions } from './generation/generation-options.ts'
+import { PackedWeights } from './generation/packed-weights.ts'
 import { containsEstimator } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
@@ -30,12 +31,10 @@ import { networkAnswerer } from './network-answers.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from './prediction.ts'
 import { type Answerer, answerer } from './answerer.ts'
 import { predictRowsOf } from './predict-rows.ts'
+import { isUnseen, peekValues, watchValues } from './unseen-values.ts'
 
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text, guessParameters: kinds.flag }
-
-/** The values of loaded models whose `values` has never been read. They cannot have changed, so predictions need not compare them. */
-const unseen = new WeakMap<TrainedModel, TrainedModel['values']>()
 
 /** The models that have the values of their files. */
 const loaded = new WeakSet<TrainedModel>()
@@ -94,7 +93,7 @@ export class TrainedModel implements AsyncDisposable {
     const [options, stop] = moveSignal('predict', given, {})
     const isFree = kinds.object.fits(options) && options.batchSize === undefined
     const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined, options.intraOpThreads) : undefined
-    const values = unseen.has(this) ? undefined : this.values
+    const values = isUnseen(this) ? undefined : this.values
     if (batchSize === undefined) return this.#kept.predict(rows, options, values, () => this.predictor(options), stop)
     return this.#keptForFew.predict(rows, options, values, () => this.predictor({ ...options, batchSize }), stop)
   }
@@ -124,6 +123,7 @@ export class TrainedModel implements AsyncDisposable {
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
   async close(): Promise<void> {
+    PackedWeights.forget(this)
     await Promise.all([this.#kept.close(), this.#keptForFew.close(), this.#older?.close()])
   }
 
@@ -133,8 +133,8 @@ export class TrainedModel implements AsyncDisposable {
 
   /** Compiles a separate predictor for any number of calls, independently of {@link predict}. Close it after use. */
   predictor(options: PredictorOptions = {}): Promise<Predictor> {
-    const form = { ...rowForm(this.model, this.table), isUnseen: unseen.has(this) }
-    return Predictor.open(this.model, unseen.get(this) ?? this.values, options, form)
+    const form = { ...rowForm(this.model, this.table), isUnseen: isUnseen(this) }
+    return Predictor.open(this.model, peekValues(this), options, form)
   }
 
   /** The layers as a table: {@link Model.summary}. */
@@ -237,13 +237,7 @@ function networkOf({ model, values, table = {} }: ImportedModel): TrainedModel {
     const prepared = preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known
     const network = new TrainedModel(model, values, prepared)
     loaded.add(network)
-    unseen.set(network, values)
-    const reveal = (value = values): TrainedModel['values'] => {
-      unseen.delete(network)
-      values = value
-      return values
-    }
-    return Object.defineProperty(network, 'values', { get: reveal, set: reveal })
+    return watchValues(network)
   })
 }
 

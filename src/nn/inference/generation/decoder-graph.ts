@@ -11,13 +11,15 @@ import type { Weighted } from '../../replace-head.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import type { OrtTensor } from '../../runtime/ort.ts'
 import { upTo } from '../../../base/up-to.ts'
+import { peekValues } from '../unseen-values.ts'
 import { attentionOf, headsOf, isAttention } from './decoder-attention.ts'
 
 /**
  * `prompt` writes the tokens of one text into the cache. Its inputs are `tokens` `[capacity]`, and their number, `length`.
  * `step` adds one token to each text, and returns `logits`. Its inputs are `tokens` and `positions`, both `[batch]`.
+ * `wideStep` does the same faster for many texts, but rounds differently.
  */
-export type Phase = 'prompt' | 'step'
+export type Phase = 'prompt' | 'step' | 'wideStep'
 
 /** The keys or the values of one layer, `[batch, heads, capacity, width]`. Both names must be bound to the same memory. */
 export interface Cache {
@@ -55,7 +57,7 @@ export class DecoderGraph {
     this.#capacity = capacity
     this.#nodes = new Map(graph.nodes.map((node) => [node.id, node]))
     this.#types = valueTypes(graph)
-    if (phase === 'step') {
+    if (phase !== 'prompt') {
       this.#tokens = this.#input('tokens', 'batch')
       this.#positions = this.#input('positions', 'batch')
       const { value, shape } = outputNamed(graph, 'output')
@@ -173,7 +175,7 @@ export class DecoderGraph {
     // The operator needs heads whose width is a multiple of 8.
     const ownWidth = Number(mixed.shape.at(-1))
     const width = 8 * Math.ceil(ownWidth / 8)
-    const isStep = this.#phase === 'step'
+    const isStep = this.#phase !== 'prompt'
     const sequences = operands.map((id) =>
       this.#reshape(this.#padHeads(this.#byHead(id), width - ownWidth), ...(isStep ? [-1, 1] : [1, -1]), headsOf(id, this.#nodes) * width),
     )
@@ -197,7 +199,7 @@ export class DecoderGraph {
   #weight(id: string, shape: readonly number[], start = 0): string {
     const name = `${id} ${shape.join()} ${start}`
     const length = elementCount(shape)
-    const data = this.#source.values[id.slice(parameterPrefix.length)]?.subarray(start, start + length) as Float32Array<ArrayBuffer>
+    const data = peekValues(this.#source)[id.slice(parameterPrefix.length)]?.subarray(start, start + length) as Float32Array<ArrayBuffer>
     if (data?.length !== length)
       throw new ConfigError(`predict: the values of ${id} do not fit — expected the shape [${this.#shapeOf(id).join(', ')}]`)
     this.onnx.input(name, shape, 'float32')

@@ -13,7 +13,9 @@ import { rotate, rotationTable } from '../../graph/ops/rotary.ts'
 import type { Weighted } from '../../replace-head.ts'
 import { OrtSession, type OrtTensor } from '../../runtime/ort.ts'
 import { stepsOf } from '../../shorten.ts'
+import { peekValues } from '../unseen-values.ts'
 import { attentionOf, isAttention } from './decoder-attention.ts'
+import { PackedWeights } from './packed-weights.ts'
 
 /** The arrays of a step, with one row for each slot. */
 export interface StepArrays {
@@ -28,11 +30,9 @@ export interface StepArrays {
 const views = ['reshape', 'transpose', 'concat']
 const known = [...views, 'embedding', 'matmul', 'add', 'mul', 'scale', 'silu', 'rmsNorm', 'rotary', 'batchMatmul', 'causalMask', 'softmax']
 
-/** Calls that overlap, as in a server, share one copy. A later call packs again, because the user may have changed the values. */
-const inUse = new WeakMap<Weighted, { readonly matrices: PackedMatrices; users: number }>()
-
 export class PackedStep implements Disposable {
   readonly #source: Weighted
+  readonly #weights: PackedWeights
   readonly #arrays: StepArrays
   readonly #nodes: ReadonlyMap<string, Node>
   readonly #buffers = new Map<string, F32>()
@@ -40,9 +40,10 @@ export class PackedStep implements Disposable {
   readonly #rotations = new Map<string, Float32Array>()
   #isOpen = true
 
-  private constructor(source: Weighted, arrays: StepArrays) {
+  private constructor(source: Weighted, weights: PackedWeights, arrays: StepArrays) {
     const { graph } = source.model
     this.#source = source
+    this.#weights = weights
     this.#arrays = arrays
     this.#nodes = new Map(graph.nodes.map((node) => [node.id, node]))
     this.#buffers.set(outputNamed(graph, 'output').value, arrays.logits)
@@ -52,15 +53,13 @@ export class PackedStep implements Disposable {
   static open(source: Weighted, arrays: StepArrays): PackedStep | undefined {
     const { nodes } = source.model.graph
     if (nodes.some((node) => !known.includes(node.op) || (isAttention(node) && Number(node.shape.at(-1)) % 8 !== 0))) return undefined
-    const { matrices, users } = inUse.get(source) ?? { matrices: PackedMatrices.of(matricesOf(source)), users: 0 }
-    if (matrices === undefined) return undefined
-    inUse.set(source, { matrices, users: users + 1 })
-    return new PackedStep(source, arrays)
+    const weights = PackedWeights.of(source, () => PackedMatrices.of(matricesOf(source.model, peekValues(source))))
+    return weights && new PackedStep(source, weights, arrays)
   }
 
   /** Returns the step for the first `count` slots. */
   bind(count: number): () => void {
-    const { model, values } = this.#source
+    const [{ model }, values] = [this.#source, peekValues(this.#source)]
     const calls: (() => void)[] = []
     const bound = new Map<string, F32>()
     const rowsOf = (id: string): F32 => {
@@ -84,10 +83,7 @@ export class PackedStep implements Disposable {
     if (!this.#isOpen) return
     this.#isOpen = false
     for (const session of this.#sessions.values()) session.close()
-    const shared = inUse.get(this.#source)!
-    if (--shared.users > 0) return
-    shared.matrices.release()
-    inUse.delete(this.#source)
+    this.#weights.release()
   }
 
   #layer(node: Node, rowsOf: (id: string) => F32, result: F32, count: number): () => void {
@@ -101,7 +97,7 @@ export class PackedStep implements Disposable {
           for (let slot = 0; slot < count; slot++) result.set(tableRow(x, tokens[slot]!, width), slot * width)
         }
       case 'matmul': {
-        const { matrices } = inUse.get(this.#source)!
+        const { matrices } = this.#weights
         return () => {
           matrices.multiply(node.inputs[1]!, x, result)
           if (bias) add(result, bias, result)
@@ -149,7 +145,7 @@ export class PackedStep implements Disposable {
   }
 }
 
-function matricesOf({ model, values }: Weighted): Map<string, Matrix> {
+function matricesOf(model: Weighted['model'], values: Weighted['values']): Map<string, Matrix> {
   const read = new Set(model.graph.nodes.flatMap(({ op, inputs }) => (op === 'matmul' ? inputs[1]! : [])))
   const weights = model.parameters.filter(({ name }) => read.has(parameterPrefix + name))
   return new Map(

@@ -12,17 +12,23 @@ export interface DecoderOptions {
   readonly capacity: number
   readonly vocabulary: number
   readonly intraOpThreads: number
+  /** Whether rounding may depend on the number of texts, which is faster. */
+  readonly mayVary?: boolean
 }
+
+/** From this many texts on, arithmetic limits a step instead of memory, so a matrix product is fastest. */
+const manyTexts = 5
 
 /** Computes a language model token by token. Each text has a slot in the key-value cache. Close it to free its native memory. */
 export class Decoder implements Disposable {
+  readonly #source: Weighted
   readonly #options: DecoderOptions
   readonly #graphs: Partial<Record<Phase, DecoderGraph>> = {}
   /** If it is present, it replaces the graph of a step. It has only one thread. */
   readonly #packed: PackedStep | undefined
   readonly #sessions: Partial<Record<Phase, OrtSession>> = {}
   /** A prompt is bound once for each slot, and a step once for each number of texts. */
-  readonly #runs: Readonly<Record<Phase, (() => void)[]>> = { prompt: [], step: [] }
+  readonly #runs: Readonly<Record<'prompt' | 'step', (() => void)[]>> = { prompt: [], step: [] }
   readonly #caches: readonly (Cache & { readonly data: Float32Array<ArrayBuffer> })[]
   readonly #prompt: Int32Array<ArrayBuffer>
   readonly #length = new Int32Array(1)
@@ -32,6 +38,7 @@ export class Decoder implements Disposable {
 
   constructor(source: Weighted, options: DecoderOptions) {
     const { slots, capacity, vocabulary } = options
+    this.#source = source
     this.#options = options
     this.#graphs.prompt = new DecoderGraph(source, 'prompt', capacity)
     this.#caches = this.#graphs.prompt.caches.map((cache) => ({ ...cache, data: new Float32Array(slots * elementCount(cache.shape)) }))
@@ -41,7 +48,6 @@ export class Decoder implements Disposable {
     this.#logits = new Float32Array(slots * vocabulary)
     const arrays = { tokens: this.#tokens, positions: this.#positions, logits: this.#logits, caches: this.#caches }
     this.#packed = options.intraOpThreads === 1 ? PackedStep.open(source, arrays) : undefined
-    if (!this.#packed) this.#graphs.step = new DecoderGraph(source, 'step', capacity)
   }
 
   /** Starts a text in a slot. One pass computes all tokens except the last, which is the input of the next step. */
@@ -58,12 +64,7 @@ export class Decoder implements Disposable {
 
   /** Computes the {@link logits} of the first `count` slots. */
   step(count: number): void {
-    if (this.#runs.step[count] === undefined) {
-      const { vocabulary } = this.#options
-      const logits: OrtTensor = { shape: [count, vocabulary], type: 'float32', data: this.#logits.subarray(0, count * vocabulary) }
-      const integers = { tokens: this.#tokens.subarray(0, count), positions: this.#positions.subarray(0, count) }
-      this.#runs.step[count] = this.#packed?.bind(count) ?? this.#bind('step', 0, count, integers, new Map([['logits', logits]]))
-    }
+    this.#runs.step[count] ??= this.#bindStep(count)
     this.#runs.step[count]()
   }
 
@@ -94,6 +95,15 @@ export class Decoder implements Disposable {
     this.#packed?.[Symbol.dispose]()
   }
 
+  #bindStep(count: number): () => void {
+    const { vocabulary, mayVary } = this.#options
+    const isWide = mayVary && count >= manyTexts
+    if (this.#packed && !isWide) return this.#packed.bind(count)
+    const logits: OrtTensor = { shape: [count, vocabulary], type: 'float32', data: this.#logits.subarray(0, count * vocabulary) }
+    const integers = { tokens: this.#tokens.subarray(0, count), positions: this.#positions.subarray(0, count) }
+    return this.#bind(isWide ? 'wideStep' : 'step', 0, count, integers, new Map([['logits', logits]]))
+  }
+
   #bind(
     phase: Phase,
     first: number,
@@ -101,7 +111,8 @@ export class Decoder implements Disposable {
     integers: Readonly<Record<string, Int32Array<ArrayBuffer>>>,
     outputs: Map<string, OrtTensor>,
   ): () => void {
-    const { onnx, weights } = this.#graphs[phase]!
+    this.#graphs[phase] ??= new DecoderGraph(this.#source, phase, this.#options.capacity)
+    const { onnx, weights } = this.#graphs[phase]
     const inputs = new Map(weights)
     for (const [name, data] of Object.entries(integers)) inputs.set(name, { shape: [data.length], type: 'int32', data })
     for (const { input, output, shape, data } of this.#caches) {

@@ -74,7 +74,9 @@ export async function generate(trained: TrainedModel, rows: unknown, options: Ge
   const batchSize = Math.min(options.batchSize ?? (text.isUncached ? 1 : 16), prompts.length)
   if (!text.isUncached) {
     const vocabulary = outputNamed(model.graph, 'output').shape[1] as number
-    using decoder = new Decoder(trained, { slots: batchSize, capacity, vocabulary, intraOpThreads })
+    // Without random draws, rounding decides only ties. Models that only continue texts never depend on the other prompts.
+    const mayVary = temperature === 0 && text.answers === true
+    using decoder = new Decoder(trained, { slots: batchSize, capacity, vocabulary, intraOpThreads, mayVary })
     await decodeCached(decoder, starts, { batchSize, next, onPass })
   } else if (batchSize > 0) {
     const [opened, width] = await predictorFor(trained, capacity, { batchSize, intraOpThreads })

@@ -8,7 +8,7 @@ export interface GenerationOptions {
   readonly temperature?: NotNegative
   /** A token is drawn from this many of the most likely ones (default: 40). */
   readonly topK?: Count
-  /** The same prompt and seed give the same text, whatever the other prompts are (default: 1). */
+  /** The same prompt and seed draw the same text, whatever the other prompts are (default: 1). */
   readonly seed?: WholeNumber
   /** Only the last tokens of a longer prompt are read (default: a prompt that does not fit into the model is an error). */
   readonly maxTokens?: Count
