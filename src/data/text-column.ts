@@ -1,6 +1,7 @@
 /** Chooses the column that has the texts for a model. */
 import { DataError } from '../base/errors.ts'
 import { faultText, listed } from '../base/text/fault-text.ts'
+import { columnPlaces } from './preprocessing/column-places.ts'
 
 /** The column is chosen from this many rows. */
 export const sampleRows = 1000
@@ -34,3 +35,26 @@ export function chosenColumn(
 
 /** The columns in which a language model looks for its prompts, in this order. @param trainedOn - That of its training */
 export const promptColumns = (trainedOn: string | undefined): string[] => [...new Set([trainedOn ?? 'text', 'text', 'messages', 'prompt'])]
+
+/** The column that a model has learned from, or else one with a usual name. The case of the name may differ. */
+export function usualTextColumn(names: readonly string[], trainedOn: string | undefined, isPrompt = false): string | undefined {
+  return firstNamed(names, isPrompt ? promptColumns(trainedOn) : [trainedOn ?? 'text', 'text'])
+}
+
+/** The first of the wanted columns that exists, as `names` spells it. */
+export function firstNamed(names: readonly string[], wanted: readonly string[]): string | undefined {
+  const columns = names.map((name) => ({ name }))
+  for (const name of wanted) {
+    const [place = -1] = columnPlaces(columns, [{ name }])
+    if (place >= 0) return names[place]
+  }
+  return undefined
+}
+
+/** The columns that `--text` names: two, as in `query,passage`, or else one. A name among `names` may contain a comma. */
+export function askedTextColumns(asked: string, names: readonly string[]): readonly [string] | readonly [string, string] {
+  // `tutti run` parses the flag as a list, which drops the spaces around commas.
+  const whole = names.find((name) => name === asked || name.replaceAll(/ *, */g, ',') === asked)
+  const [first, second, ...more] = asked.split(/ *, */)
+  return whole === undefined && first && second && more.length === 0 ? [first, second] : [whole ?? asked]
+}

@@ -4,13 +4,12 @@ import { present } from '../../base/present.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 import { readFile } from '../../data/readers/read-file.ts'
-import { ignoredTarget } from '../../data/rows/unlabelled.ts'
 import { usualLabels } from '../../data/readers/numpy-archive.ts'
 import { arrayShapes } from '../../data/readers/numpy.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { columnNames } from '../../estimators/predict/kept-columns.ts'
 import { hasOwnLoss } from '../../nn/forms.ts'
-import { elementCount, elementsPerSample, outputNamed } from '../../nn/graph/graph.ts'
+import { elementCount } from '../../nn/graph/graph.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { joinedParts } from '../../nn/join-inputs.ts'
 import { arrayNamed, type ArrayShapes, inputArrays, namedInputs, requireArrays } from '../../nn/inference/match-arrays.ts'
@@ -18,6 +17,7 @@ import { prefersOwnLoss } from '../../nn/own-loss.ts'
 import type { RunSettings } from '../options/run-options.ts'
 import { parseCells } from '../terminal/parse.ts'
 import type { FileSettings } from './load-data.ts'
+import { isFromPyTorch, numbersOutputs } from '../../experiments/workloads/choose-head.ts'
 
 type Settings = FileSettings & Pick<RunSettings, 'loss'>
 
@@ -60,24 +60,12 @@ export async function readingFor(trained: TrainedModel, path: string, given: Set
   if (labels === undefined) return { ...settings, inputs }
   // The labels of PyTorch are the numbers of the outputs. Other classes are found in the file, and get a new head.
   const mayBeNumbered = !table.classes && settings.task !== 'classes'
-  const isFromPyTorch = (inputs?.length ?? 0) > 1 || model.stateDict?.tensors !== undefined
-  const isNumbered = async () => settings.loss !== undefined || (isFromPyTorch && (await numbersOutputs(trained, path, labels)))
+  const hasOwnHead = (inputs?.length ?? 0) > 1 || isFromPyTorch(trained)
+  const readLabels = () => readFile(path, { inputs: [labels], targets: [labels] })
+  const isNumbered = async () => settings.loss !== undefined || (hasOwnHead && numbersOutputs(trained, await readLabels()))
   if (elementCount(arrays.get(labels)!.slice(1)) > 1 || (mayBeNumbered && (await isNumbered())))
     return { ...(settings.loss === 'cross-entropy' && { task: 'classes' }), ...others, inputs, targets: [labels] }
   return { ...settings, inputs, ...(labels !== usualLabels([...arrays.keys()]) && { target: labels }) }
-}
-
-/**
- * Whether an array with one label for each row fits the last layer. A single output takes values, or 0 and 1. Labels that reach less than
- * half of the outputs belong to another task, unless PyTorch's ignored target is among them.
- */
-async function numbersOutputs({ model }: TrainedModel, path: string, labels: string): Promise<boolean> {
-  const outputs = elementsPerSample(outputNamed(model.graph, 'output').shape)
-  const { target } = await readFile(path, { inputs: [labels], targets: [labels] })
-  if (target?.dtype !== 'int32') return outputs === 1
-  const numClasses = Math.max(2, outputs)
-  const areInRange = target.values.every((label) => label === ignoredTarget || (label >= 0 && label < numClasses))
-  return areInRange && target.values.some((label) => label === ignoredTarget || 2 * (label + 1) > numClasses)
 }
 
 /** An array with a usual name for labels, or the only one that is no input. */

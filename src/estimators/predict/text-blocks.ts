@@ -17,11 +17,10 @@ import type { TextInputs, ValueBlock } from '../../nn/inference/answerer.ts'
 import { inWhole, readTexts } from '../../nn/inference/read-rows.ts'
 import { hasRecords, mapRecords } from './record-blocks.ts'
 import { RowNotes } from '../../data/preprocessing/row-notes.ts'
-import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
-import { promptColumns } from '../../data/text-column.ts'
+import { askedTextColumns, promptColumns, usualTextColumn } from '../../data/text-column.ts'
 
 /** How the texts of a file are found and grouped. */
 export interface TextReading extends FileReading, Omit<TextInputs, 'kind' | 'column'> {
@@ -155,10 +154,7 @@ export async function openTable(
 }
 
 function usualColumn(path: string, names: readonly string[], { trainedOn, isPrompt }: TextReading): string {
-  const columns = names.map((name) => ({ name }))
-  const called = (name: string): string | undefined => names[columnPlaces(columns, [{ name }])[0]]
-  const usual = isPrompt ? promptColumns(trainedOn) : [trainedOn ?? 'text', 'text']
-  const found = names.length === 1 ? names[0] : usual.map(called).find((name) => name !== undefined)
+  const found = names.length === 1 ? names[0] : usualTextColumn(names, trainedOn, isPrompt)
   if (found !== undefined) return found
   const expected = trainedOn === undefined ? 'one column' : `the column ${trainedOn}, as in training`
   throw new ConfigError(
@@ -168,8 +164,8 @@ function usualColumn(path: string, names: readonly string[], { trainedOn, isProm
 
 /** The two columns that `text` names, as in `query,passage`. Undefined for one column, whose name in `path` may contain a comma. */
 export async function textPairOf(reading: FileReading, path: string | undefined): Promise<readonly [string, string] | undefined> {
-  const [first, second, ...more] = reading.text?.split(/ *, */) ?? []
-  if (!first || !second || more.length > 0) return undefined
+  if (!reading.text?.includes(',')) return undefined
   const table = path === undefined ? undefined : await openTable(path, { ...reading, trainedOn: undefined, note() {} })
-  return table?.names.includes(reading.text!) ? undefined : [first, second]
+  const columns = askedTextColumns(reading.text, table?.names ?? [])
+  return columns.length === 2 ? columns : undefined
 }

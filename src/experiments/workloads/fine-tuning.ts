@@ -1,20 +1,17 @@
 /** The workload for a trained model on the user's dataset: the model gets a head for the rows, and a recipe that keeps what it knows. */
 import type { Dataset } from '../../data/dataset.ts'
-import { rowLength } from '../../data/disk/lazy-tensor.ts'
-import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { isOfHead } from '../../nn/adapt.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
-import { unitsLayer } from '../../nn/replace-head.ts'
-import { inUnitsOf } from '../../run/prepare/preprocess.ts'
-import { automatic, type TrainSpec } from '../../run/options/spec.ts'
-import { findSystem } from '../../systems/index.ts'
-import { chooseObjective, wasMadeFor } from './choose-objective.ts'
+import { chooseObjective } from './choose-objective.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { requireTarget, withTestPairs, withTestShare } from './table-workload.ts'
-import { defaultSystems, type OwnWorkload, type WorkloadOptions } from './workload.ts'
+import type { OwnWorkload, WorkloadOptions } from './workload.ts'
 import { learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
+import { chooseHead, isFromPyTorch } from './choose-head.ts'
+import { hasRounds, ownWorkload } from './own-workload.ts'
 
 /** Options of `runWorkload` for a model that is already trained. */
 export interface FineTuning extends WorkloadOptions {
@@ -34,18 +31,13 @@ export function fineTuningWorkload(
   id: string,
   options: FineTuning & { readonly findsNoAnswers?: boolean },
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
-  const { seed = 1, adapt, freeze = [], until, train, system = automatic } = options
-  // The steps of a system with roles are rounds, so the learning rate stays constant.
-  const hasRounds = system !== automatic && findSystem(system).kind === 'roles'
+  const { seed = 1, adapt, freeze = [], until, train, system } = options
   const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows)
   const continuesTexts = hasAnswers || (rows.target === undefined && predictsTokens(given.model))
   const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : undefined))
   if (!continuesTexts && objective.loss !== 'model') requireTarget(rows)
   const data = hasAnswers ? withTestPairs(rows, ownDefaults.fineTuning.testPairs, seed) : withTestShare(rows, seed)
-  const headed =
-    continuesTexts || wasMadeFor(given, data, objective.loss, train?.loss !== undefined)
-      ? given
-      : withHead(given, data, objective.loss, seed)
+  const headed = continuesTexts ? given : chooseHead(given, data, { loss: objective.loss, isAsked: train?.loss !== undefined, seed })
   // The statistics of a few small batches are far worse than those that a batch norm has learned.
   const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))
   const patterns = [
@@ -59,46 +51,24 @@ export function fineTuningWorkload(
   const most = continuesTexts ? batchRows.least : batchRows.most
   const globalBatchSize = Math.min(most, data.rows, Math.max(batchRows.least, Math.round(data.rows / batches)))
   const steps = until?.steps ?? ((until?.epochs ?? epochs) * data.rows) / (train?.globalBatchSize ?? globalBatchSize)
-  const workload: OwnWorkload = {
-    kind: 'deep',
-    id,
-    title: `${rows.name}, the user's dataset`,
-    defaultSystems,
+  const workload = ownWorkload(id, rows, system, {
     model: () => model,
     recipe: {
       optimizer: optim.adamW({ learningRate: learningRateOf(model), weightDecay }),
       ...objective,
       ...(continuesTexts && objective.loss === 'cross-entropy' && { metric: 'perplexity' }),
-      schedule: hasRounds ? schedule.constant() : schedule.warmup(Math.max(1, Math.round(warmup * steps)), schedule.polynomial()),
+      schedule: schedule.warmup(Math.max(1, Math.round(warmup * steps)), schedule.polynomial()),
       globalBatchSize,
     },
-    epochs: hasRounds ? rounds.epochs : epochs,
-    ...(hasRounds && { systemOptions: { epochs: rounds.epochsOfClient } }),
+    epochs,
+    ...(hasRounds(system) && { epochs: rounds.epochs, systemOptions: { epochs: rounds.epochsOfClient } }),
     evaluations,
-  }
+  })
   return { workload, data, hasNewHead: headed !== given }
 }
 
-/** A model keeps its head if that predicts the same classes, or if an earlier run made it for values of the same size. */
-function withHead(given: TrainedModel, data: Dataset, loss: TrainSpec['loss'], seed: number): TrainedModel {
-  const { classes } = data
-  if (loss === 'binary-cross-entropy' || (!classes && typeof loss === 'function')) return given.replaceHead(rowLength(data.target!), seed)
-  if (classes) return classes.every((name) => given.classes?.includes(name)) ? given : given.replaceHead(classes.length, seed)
-  const { model, values, table } = given.replaceHead(rowLength(data.target!), seed)
-  const fresh = new TrainedModel(inUnitsOf(model, data), values, table)
-  const [[oldStd, oldMean], [std = [], mean = []]] = [unitsOf(given), unitsOf(fresh)]
-  const isAlike = (each: number, at: number): boolean =>
-    Math.abs(Math.log2(each / std[at]!)) < 1 && Math.abs(oldMean![at]! - mean[at]!) < std[at]!
-  return oldStd?.length === std.length && oldStd.every(isAlike) ? given : fresh
-}
-
-/** The deviations and the means of the targets that {@link inUnitsOf} has built into a model. Empty if it has none. */
-function unitsOf({ model }: TrainedModel): (readonly number[])[] {
-  return model.graph.nodes.flatMap((node) => (node.op === 'constant' && node.layer === unitsLayer ? [node.attrs.values] : []))
-}
-
 /** The user's PyTorch module may never have been trained, so it updates its statistics as it does there. */
-const isOwnModule = ({ model, origin }: TrainedModel): boolean => model.stateDict?.tensors !== undefined && !origin
+const isOwnModule = (trained: TrainedModel): boolean => isFromPyTorch(trained) && !trained.origin
 
 /** The head of a PyTorch module is its last layer, whatever its name. */
 function bodyOf(trained: TrainedModel): string[] {

@@ -9,14 +9,13 @@ import { type ExampleColumns, examplesOf } from '../../nn/pretrained/chat/find-e
 import { learnTokenizer } from '../../nn/pretrained/learn-tokenizer.ts'
 import { tokenizerOf } from '../../nn/pretrained/tokenizer.ts'
 import { schedule } from '../../nn/schedule.ts'
-import { automatic } from '../../run/options/spec.ts'
-import { findSystem } from '../../systems/index.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { withTestPairs } from './table-workload.ts'
 import { scorePairs } from './translate.ts'
-import { defaultSystems, type OwnWorkload, type WorkloadOptions } from './workload.ts'
+import type { OwnWorkload, WorkloadOptions } from './workload.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { textsOf } from '../../nn/pretrained/text-rows.ts'
+import { ownWorkload } from './own-workload.ts'
 
 const defaults = ownDefaults.translator
 
@@ -25,7 +24,7 @@ export function translatorWorkload(
   rows: Dataset,
   columns: ExampleColumns,
   id: string,
-  { seed = 1, system = automatic, maxTokens }: WorkloadOptions & { readonly maxTokens?: number | undefined },
+  { seed = 1, system, maxTokens }: WorkloadOptions & { readonly maxTokens?: number | undefined },
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
   const data = withTestPairs(rows, defaults.testRows, seed)
   const examples = examplesOf(data, columns)
@@ -42,16 +41,11 @@ export function translatorWorkload(
   const model = new TrainedModel(network, {}, { text: { ...tokens, ...columns, answers: true, isUncached: true } })
   const { learningRate, warmupSteps, batchRows, steps, epochs } = defaults
   const globalBatchSize = Math.min(batchRows, data.rows)
-  const hasRounds = system !== automatic && findSystem(system).kind === 'roles'
-  const workload: OwnWorkload = {
-    kind: 'deep',
-    id,
-    title: `${rows.name}, the user's dataset`,
-    defaultSystems,
+  const workload = ownWorkload(id, rows, system, {
     model: () => model,
     recipe: {
       optimizer: optim.adam({ learningRate }),
-      schedule: hasRounds ? schedule.constant() : schedule.warmup(warmupSteps, schedule.cosine()),
+      schedule: schedule.warmup(warmupSteps, schedule.cosine()),
       globalBatchSize,
       gradClipNorm: 1,
       loss: 'cross-entropy',
@@ -60,7 +54,7 @@ export function translatorWorkload(
     epochs: Math.min(epochs.most, Math.max(epochs.least, Math.ceil((steps * globalBatchSize) / data.rows))),
     evaluations: 10,
     scoreModel: scorePairs,
-  }
+  })
   return { workload, data }
 }
 

@@ -5,12 +5,11 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { type CellFormats, isDated } from '../../data/preprocessing/cell-formats.ts'
 import { checkedCells, type ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
-import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { readColumns } from '../../data/preprocessing/read-columns.ts'
 import { meaningOf } from '../../data/preprocessing/table.ts'
 import { missingWords } from '../../data/readers/table-columns.ts'
 import { requireNumbers } from '../../data/require-numbers.ts'
-import { promptColumns, textColumnOf } from '../../data/text-column.ts'
+import { firstNamed, textColumnOf, usualTextColumn } from '../../data/text-column.ts'
 import type { Block, ColumnInputs, NumberInputs, SeriesInputs, TextInputs, ValueBlock } from './answerer.ts'
 import { basename } from 'node:path'
 import { isMessages, promptText } from '../../data/conversation.ts'
@@ -101,18 +100,15 @@ export function readTexts(
 ): ValueBlock<readonly string[]> {
   if (secondColumn !== undefined)
     return { rows: rows.length, values: rows.map((each, row) => pairText(each, [column!, secondColumn], row)) }
-  const others = isChosen ? [] : isPrompt ? promptColumns(undefined) : ['text']
-  const wanted = [column ?? 'text', ...others.filter((name) => name !== (column ?? 'text').toLowerCase())].map((name) => ({ name }))
-  const keyIn = (row: object): string | undefined => {
-    const keys = Object.keys(row).map((name) => ({ name }))
-    return keys[columnPlaces(keys, wanted).find((place) => place >= 0) ?? -1]?.name
-  }
+  const wanted = column ?? 'text'
+  const keyIn = (row: object): string | undefined =>
+    isChosen ? firstNamed(Object.keys(row), [wanted]) : usualTextColumn(Object.keys(row), column, isPrompt)
   const objects = rows.filter((row) => typeof row === 'object' && row !== null).filter((row) => !isPrompt || !isMessages(row))
   const other = isChosen || objects.length === 0 || objects.some(keyIn) ? undefined : textColumnOf(objects, column)
   const cellOf = (row: object): unknown => {
     const key = other ?? keyIn(row)
     if (key !== undefined && Object.hasOwn(row, key)) return (row as Fields)[key]
-    return notes.lacks(other ?? wanted[0]!.name, undefined)
+    return notes.lacks(other ?? wanted, undefined)
   }
   notes.checked(rows.length)
   const values = rows.map((given, row) => {

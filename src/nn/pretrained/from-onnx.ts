@@ -9,16 +9,15 @@ import { GraphBuilder } from '../graph/builder.ts'
 import { formatShape, outputNamed } from '../graph/graph.ts'
 import { Model } from '../model.ts'
 import { decodeFile, readBeside } from './onnx-file/decode-file.ts'
-import { progression } from '../onnx/fold.ts'
 import { importForeign } from '../onnx/foreign.ts'
-import { known } from '../onnx/operand.ts'
 import { type FileGraph, readGraph } from '../onnx/proto.ts'
 import { Trace } from '../trace.ts'
 import type { Built, Source } from './architectures/architecture.ts'
 import { type Pooling, readEmbedding, readPromptAndWidth } from './architectures/pooling.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 import { maxTokensOf, readEncoderTokenizer } from './read-tokenizer.ts'
-import { int64, onnxLanguageModel, tokenNode, writesText } from './onnx-language-model.ts'
+import { onnxLanguageModel, writesText } from './onnx-language-model.ts'
+import { readingTokens } from './reading-tokens.ts'
 
 /** The places of the ONNX file in a model's folder, in the order in which they are tried. */
 const onnxFiles = ['onnx/model.onnx', 'model.onnx']
@@ -59,7 +58,8 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
   const firstPosition = isShifted ? padding + 1 : 0
   const steps = await stepsOf(source, graph, firstPosition)
   const output = graph.outputs.includes('sentence_embedding') ? 'sentence_embedding' : graph.outputs[0]!
-  const { model, values } = await naming(where, () => importForeign(readingTokens(graph, steps, padding, firstPosition), { name, output }))
+  const withTokens = readingTokens(graph, { encoderSteps: steps, padding, firstPosition })
+  const { model, values } = await naming(where, () => importForeign(withTokens, { name, output }))
   const { shape } = outputNamed(model.graph, 'output')
   const isSequence = shape.length === 3 && shape[1] === steps && output !== 'logits'
   if (shape[0] !== 'batch' || (shape.length !== 2 && !isSequence))
@@ -127,32 +127,6 @@ async function stepsOf(source: Omit<Source, 'weights'>, { inputs }: FileGraph, u
   const positions = source.config.count('max_position_embeddings', usualTokens + unused) - unused
   const steps = await maxTokensOf(source, positions)
   return maxTokens === undefined ? Math.min(steps, usualTokens) : steps
-}
-
-/** The graph with the input `tokens`, and with nodes that compute its old inputs. */
-function readingTokens(graph: FileGraph, steps: number, padding: number, firstPosition: number): FileGraph {
-  const derived = [
-    tokenNode('Identity', ['tokens'], 'input_ids'),
-    tokenNode('Equal', ['tokens', 'tokens:padding'], 'tokens:isPadding'),
-    tokenNode('Not', ['tokens:isPadding'], 'tokens:isText'),
-    tokenNode('Cast', ['tokens:isText'], 'attention_mask', { to: int64 }),
-    tokenNode('Mod', ['tokens', 'tokens:one'], 'tokens:zeros'),
-    // A single text has only the first type.
-    tokenNode('Identity', ['tokens:zeros'], 'token_type_ids'),
-    tokenNode('Add', ['tokens:zeros', 'tokens:positions'], 'position_ids'),
-  ]
-  const isInput = (name: string): boolean => graph.inputs.some((input) => input.name === name)
-  const constants = {
-    'tokens:padding': known('int64', [], [padding]),
-    'tokens:one': known('int64', [], [1]),
-    'tokens:positions': known('int64', [1, steps], progression(firstPosition, steps, 1)),
-  }
-  return {
-    ...graph,
-    inputs: [{ name: 'tokens', elementType: int64, shape: [graph.inputs[0]!.shape[0] ?? '', steps] }],
-    nodes: [...derived.filter(({ outputs: [name = ''] }) => !textInputs.includes(name) || isInput(name)), ...graph.nodes],
-    initializers: new Map([...graph.initializers, ...Object.entries(constants)]),
-  }
 }
 
 /** The model with one embedding for each text. */

@@ -3,25 +3,22 @@
  * `tokens`. With an encoder, its first half is the prompt, and its second half the answer so far.
  */
 import { DataError } from '../../base/errors.ts'
-import { kinds } from '../../base/option-checks.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { GraphBuilder } from '../graph/builder.ts'
 import { formatShape, outputNamed, timesBatch } from '../graph/graph.ts'
 import { Model } from '../model.ts'
-import { progression } from '../onnx/fold.ts'
 import { importForeign } from '../onnx/foreign.ts'
-import { known, knownList } from '../onnx/operand.ts'
-import type { FileGraph, FileNode } from '../onnx/proto.ts'
+import type { FileGraph } from '../onnx/proto.ts'
 import type { Built, Source } from './architectures/architecture.ts'
 import { maxTokensOf, readTokenizer } from './read-tokenizer.ts'
-import { optionalSettings, type Settings } from './settings.ts'
+import type { Settings } from './settings.ts'
+import { readTokenIds } from './read-token-ids.ts'
+import { hasInput, readingTokens } from './reading-tokens.ts'
 
 /** Without a cache, each new token costs a pass over the whole input. So a longer one needs `maxTokens`. */
 const usualTokens = 128
 
 const derivedInputs = ['input_ids', 'attention_mask', 'position_ids', 'decoder_input_ids', 'decoder_attention_mask']
-
-const hasInput = ({ inputs }: FileGraph, name: string): boolean => inputs.some((input) => input.name === name)
 
 /** A model for masked words has the same inputs and outputs as a decoder, so the class decides. */
 export const writesText = (graph: FileGraph, config: Settings): boolean =>
@@ -29,30 +26,24 @@ export const writesText = (graph: FileGraph, config: Settings): boolean =>
 
 /** @throws {DataError} with the area `import`, if the graph has other inputs or outputs */
 export async function onnxLanguageModel(source: Omit<Source, 'weights'>, graph: FileGraph): Promise<Built> {
-  const { name, config, folder } = source
+  const { name, config } = source
   const others = graph.inputs.flatMap((input) => (derivedInputs.includes(input.name) ? [] : input.name))
   if (others.length > 0) {
     const fix = 'export the model with use_cache=False, and only these inputs'
     throw new DataError(faultText('import: the model has other inputs', derivedInputs.join(', '), listed(others.slice(0, 3)), fix))
   }
-  const generation = await optionalSettings(folder, 'generation_config.json')
-  const tokensOf = (key: string): [number, ...number[]] => {
-    const fits = (value: unknown): boolean => [value].flat().every(kinds.wholeNumber.fits) && [value].flat().length > 0
-    const file = generation.value(key) === undefined ? config : generation
-    return [file.get<number>(key, { expected: 'a token', fits }, undefined, 'add it to config.json')].flat() as [number]
-  }
   const hasEncoder = hasInput(graph, 'decoder_input_ids')
-  const ends = tokensOf('eos_token_id')
-  const [padding] = hasEncoder ? tokensOf('pad_token_id') : ends
-  const ofEncoder = hasEncoder && { source: { start: tokensOf('decoder_start_token_id')[0] }, answers: true }
+  const ends = await readTokenIds(source, 'eos_token_id')
+  const [padding] = hasEncoder ? await readTokenIds(source, 'pad_token_id') : ends
+  const ofEncoder = hasEncoder && { source: { start: (await readTokenIds(source, 'decoder_start_token_id'))[0] }, answers: true }
   if (hasEncoder && !hasInput(graph, 'attention_mask'))
     throw new DataError(faultText('import: the encoder would read the padding', 'attention_mask', 'no such input', 'export it with one'))
   const text = { ...(await readTokenizer(source, padding)), end: ends[0], ends, isUncached: true, ...ofEncoder }
 
-  const before = hasEncoder ? await lengthOf('input_ids', source, graph) : 0
+  const encoderSteps = hasEncoder ? await lengthOf('input_ids', source, graph) : 0
   const steps = await lengthOf(hasEncoder ? 'decoder_input_ids' : 'input_ids', source, graph)
   const output = graph.outputs.includes('logits') ? 'logits' : graph.outputs[0]!
-  const { model, values } = importForeign(readingTokens(graph, before, steps, padding), { name, output })
+  const { model, values } = importForeign(readingTokens(graph, { encoderSteps, decoderSteps: steps, padding }), { name, output })
   // The graph already contains the settings of the architecture.
   config.skip(Object.keys(config.json))
   return { model: withRows(model, steps, config), table: { text }, valuesOf: (spec) => values[spec.name]! }
@@ -68,52 +59,6 @@ async function lengthOf(input: string, source: Omit<Source, 'weights'>, { inputs
   if ((options.maxTokens ?? fixed) === fixed) return fixed
   const fix = 'leave it out, or export the model with a dynamic length'
   throw new DataError(faultText(`import: ${input} has a fixed length`, `maxTokens ${fixed}`, options.maxTokens, fix))
-}
-
-/** The ONNX number of that type. */
-export const int64 = 7
-
-/** A node that derives an input of a file from `tokens`. */
-export function tokenNode(
-  op: string,
-  inputs: readonly string[],
-  output: string,
-  attributes: Readonly<Record<string, number>> = {},
-): FileNode {
-  return { op, domain: '', name: `/tokens/${op}`, inputs, outputs: [output], attributes: new Map(Object.entries(attributes)) }
-}
-
-/** The graph with the input `tokens`. A decoder never looks ahead, so its mask has only ones. @param before - The tokens of the encoder */
-function readingTokens(graph: FileGraph, before: number, steps: number, padding: number): FileGraph {
-  const prefix = before > 0 ? 'decoder_' : ''
-  const ofEncoder = [
-    tokenNode('Slice', ['tokens', 'tokens:start', 'tokens:middle', 'tokens:axes'], 'input_ids'),
-    tokenNode('Slice', ['tokens', 'tokens:middle', 'tokens:end', 'tokens:axes'], 'decoder_input_ids'),
-    tokenNode('Equal', ['input_ids', 'tokens:padding'], 'tokens:isPadding'),
-    tokenNode('Not', ['tokens:isPadding'], 'tokens:isText'),
-    tokenNode('Cast', ['tokens:isText'], 'attention_mask', { to: int64 }),
-  ]
-  const derived = [
-    ...(before > 0 ? ofEncoder : [tokenNode('Identity', ['tokens'], 'input_ids')]),
-    tokenNode('Mod', [`${prefix}input_ids`, 'tokens:one'], 'tokens:zeros'),
-    tokenNode('Add', ['tokens:zeros', 'tokens:one'], `${prefix}attention_mask`),
-    tokenNode('Add', ['tokens:zeros', 'tokens:positions'], 'position_ids'),
-  ]
-  const constants = {
-    'tokens:start': knownList([0]),
-    'tokens:middle': knownList([before]),
-    'tokens:end': knownList([before + steps]),
-    'tokens:axes': knownList([1]),
-    'tokens:padding': known('int64', [], [padding]),
-    'tokens:one': known('int64', [], [1]),
-    'tokens:positions': known('int64', [1, steps], progression(0, steps, 1)),
-  }
-  return {
-    ...graph,
-    inputs: [{ name: 'tokens', elementType: int64, shape: [graph.inputs[0]!.shape[0] ?? '', before + steps] }],
-    nodes: [...derived.filter(({ outputs: [name = ''] }) => !derivedInputs.includes(name) || hasInput(graph, name)), ...graph.nodes],
-    initializers: new Map([...graph.initializers, ...Object.entries(constants)]),
-  }
 }
 
 /** The model with the output `[batch*steps, vocabulary]`, which all language models have. */

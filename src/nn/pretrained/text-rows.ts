@@ -7,7 +7,7 @@ import type { TextJSON } from '../onnx/metadata.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tokenizerOf } from './tokenizer.ts'
-import { chosenColumn, promptColumns, sampleRows, textColumnOf } from '../../data/text-column.ts'
+import { chosenColumn, sampleRows, textColumnOf, usualTextColumn } from '../../data/text-column.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { isConversation, isMessages, promptText } from '../../data/conversation.ts'
 
@@ -50,7 +50,7 @@ export function textsOf(rows: unknown, column: string | undefined): Texts {
 /** Like {@link textsOf}, for a language model. A conversation becomes its JSON. */
 export function promptsOf(given: unknown, { column }: TextJSON): readonly string[] {
   const rows = isConversation(given) ? [given] : given
-  const usual = (names: readonly string[] = []): string | undefined => promptColumns(column).find((name) => names.includes(name))
+  const usual = (names: readonly string[] = []): string | undefined => usualTextColumn(names, column, true)
   const hasPrompts = (names: readonly string[] = []): boolean => names.includes('messages') || names.includes('prompt')
   if (isDataset(rows) && hasPrompts(rows.featureNames)) return textsOf(rows, usual(rows.featureNames)).texts
   const hasPrompt = (row: unknown): boolean => isMessages(row) || (kinds.object.fits(row) && hasPrompts(Object.keys(row as object)))

@@ -115,19 +115,17 @@ async function withTextColumn(given: TrainedModel, rows: Dataset, asked: string 
   if (!text) throw new ConfigError(`--text: does not apply — ${given.model.name} reads no texts`)
   // The columns of a file without a header have their numbers as names.
   const names = rows.featureNames ?? rows.columnNumbers?.map(String) ?? []
-  // The flag is parsed as a list, which drops the spaces around commas.
-  const at = names.findIndex((name) => name === asked || name.replaceAll(/ *, */g, ',') === asked)
-  const columnAt = (place: number): string => (rows.featureNames ? names[place]! : `x${place}`)
-  const [first = -1, second = -1, ...more] = asked.split(',').map((name) => names.indexOf(name))
-  if (at < 0 && first >= 0 && second >= 0 && more.length === 0)
-    return (await import('../../../nn/inference/with-two-texts.ts')).withTwoTexts(given, [columnAt(first), columnAt(second)])
-  if (at < 0)
+  const { askedTextColumns } = await import('../../../data/text-column.ts')
+  const places = askedTextColumns(asked, names).map((name) => names.indexOf(name))
+  if (places.includes(-1))
     throw new ConfigError(
       faultText(`--text: ${rows.name} has no such feature`, `one of ${listed(names)}`, asked, 'check --target and --ignore'),
     )
+  const [first, second] = places.map((place) => (rows.featureNames ? names[place]! : `x${place}`))
+  if (second !== undefined) return (await import('../../../nn/inference/with-two-texts.ts')).withTwoTexts(given, [first!, second])
   const { TrainedModel } = await import('../../../nn/inference/trained-model.ts')
   const { continuingText } = await import('../../../nn/pretrained/chat/find-examples.ts')
-  return new TrainedModel(given.model, given.values, { ...given.table, text: continuingText(text, columnAt(at)) })
+  return new TrainedModel(given.model, given.values, { ...given.table, text: continuingText(text, first) })
 }
 
 export function pinnedName(name: string, { origin }: TrainedModel): string {

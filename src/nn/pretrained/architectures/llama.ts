@@ -4,11 +4,12 @@ import { upTo } from '../../../base/up-to.ts'
 import { dense, embedding, parameter, rows } from '../../layers/index.ts'
 import { model } from '../../model.ts'
 import { maxTokensOf, readTokenizer } from '../read-tokenizer.ts'
-import { optionalSettings, type Settings, useOnnx } from '../settings.ts'
+import { type Settings, useOnnx } from '../settings.ts'
 import { type Built, type LayerNames, nameInFile, type Source } from './architecture.ts'
 import { requireLanguageHead } from './language-head.ts'
 import { type LlamaBlock, llamaBlock, rmsNorm } from './llama-block.ts'
 import { readRotary } from './rotary-settings.ts'
+import { readTokenIds } from '../read-token-ids.ts'
 
 /** The start of the names of the classes in transformers. */
 type Family = 'Llama' | 'Mistral' | 'Qwen2' | 'Qwen3'
@@ -63,8 +64,8 @@ export async function llama(source: Source, family: Family): Promise<Built> {
 
   const positions = config.count('max_position_embeddings', { Llama: 2048, Mistral: 131_072, Qwen2: 32_768, Qwen3: 32_768 }[family])
   const steps = Math.min(await maxTokensOf(source, positions), options.maxTokens ?? usualTokens)
-  const ends = await readEnds(source, vocabulary)
-  const text = { ...(await readTokenizer(source, ends[0]!)), end: ends[0]!, ...(ends.length > 1 && { ends }), positions }
+  const ends = await readTokenIds(source, 'eos_token_id')
+  const text = { ...(await readTokenizer(source, ends[0])), end: ends[0], ...(ends.length > 1 && { ends }), positions }
   const block = { ...heads, ...readLayers(config, family), rotary: readRotary(config, heads.headWidth, positions) }
   const windows = readWindows(config, family, layers, positions)
   const table = nameInFile('embeddings.words.weight', names)
@@ -118,18 +119,6 @@ function readWindows(config: Settings, family: Family, layers: number, positions
     fits: (value) => Array.isArray(value) && value.length === layers && value.every((type) => /^(full|sliding)_attention$/.test(type)),
   }
   return config.get('layer_types', kind, usual, useOnnx).map((type) => (type === 'sliding_attention' ? window : positions))
-}
-
-/** The tokens that end a text. A chat model often names the end of a turn only in `generation_config.json`, so that file decides. */
-async function readEnds({ config, folder }: Source, vocabulary: number): Promise<number[]> {
-  const generation = await optionalSettings(folder, 'generation_config.json')
-  const isToken = (id: unknown): boolean => Number.isInteger(id) && (id as number) >= 0 && (id as number) < vocabulary
-  const tokens: Kind = {
-    expected: `one or more tokens from 0 to ${vocabulary - 1}`,
-    fits: (value) => [value].flat().length > 0 && [value].flat().every(isToken),
-  }
-  const settings = generation.value('eos_token_id') === undefined ? config : generation
-  return [settings.get<number | number[]>('eos_token_id', tokens, undefined, 'set it to the token that ends a text')].flat()
 }
 
 /** Whether the last layer uses the embedding table. As in transformers, a file with two different tensors overrules the setting. */
