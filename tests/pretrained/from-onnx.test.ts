@@ -102,6 +102,16 @@ describe('a folder with only an ONNX file', () => {
     expect(() => embedder.transform(texts)).toThrow('the encoder has changed')
   })
 
+  it('names what works for a model of sounds, and for a model that writes but has no ONNX file', async () => {
+    const whisper = folderOf('bert', { num_mel_bins: 4 })
+    const file = join(whisper, 'model.onnx')
+    writeFileSync(file, onnxFile({ nodes: [['Relu', ['input_features'], ['y']]], inputs: { input_features: ['N', 4] } }))
+    await expect(loadPretrained(whisper)).rejects.toThrow(`tutti run --model ${file} --data rows.npz`)
+    await expect(loadPretrained(folderOf('bert', { num_mel_bins: 4 }, 'other'))).rejects.toThrow(/cannot transcribe.*rows.npz/)
+    const t5 = folderOf('bert', { architectures: ['T5ForConditionalGeneration'] }, 'other')
+    await expect(loadPretrained(t5)).rejects.toThrow('a folder with onnx/model.onnx')
+  })
+
   it('says why a file cannot be used', async () => {
     await expect(loadPretrained(folderOf('dinov2', {}))).rejects.toThrow(/model.onnx is not a text encoder — .* got pixel_values/)
     await expect(loadPretrained(folderOf('gpt2', {}))).rejects.toThrow(/has an unsupported output — .* got \[batch, 20, 12\]/)

@@ -18,6 +18,7 @@ import type { ModelFolder } from './hub/model-folder.ts'
 import { maxTokensOf, readEncoderTokenizer } from './read-tokenizer.ts'
 import { onnxLanguageModel, writesText } from './onnx-language-model.ts'
 import { readingTokens } from './reading-tokens.ts'
+import { useArrays } from './settings.ts'
 
 /** The places of the ONNX file in a model's folder, in the order in which they are tried. */
 const onnxFiles = ['onnx/model.onnx', 'model.onnx']
@@ -45,6 +46,8 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
     const fix = 'use it with tutti predict, tutti run --model or load'
     throw new DataError(faultText(`${where} cannot be used here`, 'a pretrained model', 'one that tutti has saved', fix))
   }
+  const sounds = inputs.find((input) => input === 'input_features' || input === 'input_values')
+  if (sounds) throw new DataError(faultText(`${where} reads sounds`, 'the input input_ids', sounds, useArrays(file.path)))
   if (writesText(graph, config)) return naming(where, () => onnxLanguageModel(source, graph))
   if (inputs.some((input) => !textInputs.includes(input)) || textInputs.slice(0, 2).some((input) => !inputs.includes(input)))
     throw refuse('is not a text encoder', 'the inputs input_ids and attention_mask', inputs.slice(0, 5).join(', ').slice(0, 200))

@@ -11,7 +11,7 @@ import { fromOnnx } from './from-onnx.ts'
 import { headWarning } from './head-warning.ts'
 import { type ModelFolder, openModelFolder } from './hub/model-folder.ts'
 import { legacyFolder } from './legacy-folder.ts'
-import { readSettings, type Settings, useOnnx } from './settings.ts'
+import { readSettings, type Settings, useArrays, useOnnx } from './settings.ts'
 import { warnOfUnusedSettings } from './unused-settings.ts'
 import { Weights } from './weights.ts'
 
@@ -61,7 +61,7 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
   const built = weights ? await architectures[type]!({ ...source, weights }) : await fromOnnx(source)
   if (built === undefined && !isSupported)
     throw new DataError(
-      faultText(`${origin.name}: its architecture is not supported`, Object.keys(architectures).join(', '), type, useOnnx),
+      faultText(`${origin.name}: its architecture is not supported`, Object.keys(architectures).join(', '), type, adviceFor(config)),
     )
   if (built === undefined) {
     const fix = 'tutti never reads pickles such as pytorch_model.bin, because they can run code; save_pretrained writes safetensors'
@@ -77,6 +77,13 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
   warnOfUnusedSettings(folder)
   const warning = weights && !config.ownClass() ? headWarning(origin.name, weights, built) : undefined
   return { model: built.model, values, table: { ...built.table, origin }, folder, config, type, names: built.names, warning }
+}
+
+/** A single ONNX file has no tokenizer, so it does not help a model that writes text. */
+function adviceFor(config: Settings): string {
+  if ('num_mel_bins' in config.json || 'conv_stride' in config.json) return `${useArrays('FILE.onnx')} on its export to ONNX`
+  const writesText = ['ForCausalLM', 'LMHeadModel', 'ForConditionalGeneration'].some((ending) => config.isClass(ending))
+  return writesText ? 'export the model to ONNX, and use a folder with onnx/model.onnx, config.json and its tokenizer' : useOnnx
 }
 
 /** The files do not show what another class computes. */

@@ -9,6 +9,10 @@ import type { ModelFolder } from './hub/model-folder.ts'
 /** The advice for a model that tutti's architectures cannot represent. */
 export const useOnnx = 'export the model to ONNX, and read that file with tutti import'
 
+/** The advice for a model of sounds, such as Whisper. */
+export const useArrays = (file: string): string =>
+  `tutti cannot transcribe; to train the model, save its inputs and labels as arrays, and use tutti run --model ${file} --data rows.npz`
+
 /** The classes of transformers for the supported architectures. */
 const usualClasses = new RegExp(
   '^(Bert|DistilBert|(XLM)?Roberta|MPNet|GPT2|Llama|Mistral|Qwen[23]|ResNet|ViT|Dinov2)(Model|LMHeadModel|DoubleHeadsModel|Backbone|For(' +
