@@ -31,6 +31,10 @@ export const isConversation = (value: unknown): boolean => isMessages(value) || 
 /** Whether a text of the column `messages` is meant as a conversation, even if it cannot be read. */
 export const startsAsMessages = (text: string): boolean => /^\s*(\[\s*[{\]]|\{"messages")/.test(text)
 
+/** Whether a cell shows that its column has conversations. */
+export const isChatCell = (text: string, column: string): boolean =>
+  startsAsMessages(text) && (column === 'messages' || isConversation(objectIn(text)))
+
 /**
  * The cell of a prompt as a text.
  * @param tools - The cell of the column `tools`, which applies only to a conversation

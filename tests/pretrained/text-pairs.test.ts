@@ -1,5 +1,5 @@
 /** The commands on prompts with answers, on conversations, and on the two texts of a reranker. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { describe, expect, it } from 'vitest'
@@ -34,6 +34,7 @@ const evaluate = (...args: string[]) => json('evaluate', ...args, '--out', join(
 const repeated = <Row>(rows: readonly Row[]): Row[] => Array(10).fill(rows).flat()
 const pairs = Object.entries({ 'cat\n': 'null', 'dog\n': 'wow' }).map(([prompt, completion]) => ({ prompt, completion }))
 const answers = pairs.map(({ completion }) => completion)
+const distinct = Array.from({ length: 10 }, (_, row) => ({ prompt: `cat ${row}`, completion: `a dog ${row}` }))
 const chats = pairs.map(({ prompt, completion }) => ({
   messages: Object.entries({ user: prompt, assistant: completion }).map(([role, content]) => ({ role, content })),
 }))
@@ -79,8 +80,46 @@ describe('a language model', () => {
 
   it('learns the answers of a dataset', async () => {
     const model = await load(tiny('gpt2'), { kind: 'network' })
-    for (const rows of [data.fromRecords(repeated(pairs), { missingValues: [] }), data.fromRecords(repeated(chats), { target: 'none' })])
-      expect((await runWorkload(rows, { model, until: { steps: 1 } })).model.table.text?.answers).toBe(true)
+    const learned = async (rows: readonly object[], options = {}) =>
+      (await runWorkload(data.fromRecords(rows as never, { missingValues: [], ...options }), { model, until: { steps: 1 } })).model
+    for (const rows of [pairs, chats]) expect((await learned(repeated<object>(rows), { target: 'none' })).table.text?.answers).toBe(true)
+    expect((await learned(distinct)).table.text?.answers).toBe(true)
+    expect((await learned(repeated(pairs))).classes).toEqual(answers)
+  })
+
+  const moods = distinct.map(({ prompt }, row) => ({ prompt, completion: row % 2 ? ' good' : ' bad' }))
+  it.each([
+    ['classes', moods, [], { classes: ['bad', 'good'] }],
+    ['values', distinct.map(({ prompt }, row) => ({ prompt, completion: row / 8 })), [], {}],
+    ['sentences', distinct, [], { answers: true }],
+    ['classes as texts', moods, ['--task', 'text'], { answers: true }],
+  ])('learns %s from --target completion', async (name, rows, flags, expected) => {
+    const out = await run(name, write('target.jsonl', rows), '--model', tiny('gpt2'), '--target', 'completion', ...flags, '--steps', '1')
+    const { classes, table } = await load(out, { kind: 'network' })
+    expect({ classes, answers: table.text!.answers }).toEqual(expected)
+  })
+
+  it.each(Object.entries({ answers: distinct, texts: distinct.map(({ completion: text }) => ({ text })) }))(
+    'is scored on the first %s with --rows',
+    async (_, all) => {
+      const { tokens, perplexity } = await evaluate(tiny('gpt2'), write('first.jsonl', all.slice(0, 3)))
+      expect(await evaluate(tiny('gpt2'), write('all.jsonl', all), '--rows', '3')).toMatchObject({ rows: 3, tokens, perplexity })
+    },
+  )
+
+  it('exports no template after --no-template', async () => {
+    const base = join(root, 'with-template')
+    const template = '{% for message in messages %}{{ message.content }}{% endfor %}'
+    cpSync(tiny('llama'), base, { recursive: true })
+    writeFileSync(join(base, 'chat_template.jinja'), template)
+    writeFileSync(
+      join(base, 'tokenizer_config.json'),
+      JSON.stringify({ ...golden('llama/tokenizer_config.json'), chat_template: template }),
+    )
+    const out = await run('plain', write('plain.jsonl', distinct), '--model', base, '--no-template', '--steps', '1')
+    await json('export', out, '-o', `${out}-python/`, '--base', base)
+    expect(existsSync(`${out}-python/chat_template.jinja`)).toBe(false)
+    expect((await load(`${out}-python`, { kind: 'network' })).table.text!.chat).toBeUndefined()
   })
 
   it.each([

@@ -1,7 +1,8 @@
 /** Sites train the adapters of a pretrained model that each of them has. */
+import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { loadPretrained, openGroup, optim, train } from '../../dist/index.js'
+import { data as datasets, loadModel, loadPretrained, openGroup, optim, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
 import { slow } from '../slow.ts'
@@ -18,6 +19,17 @@ describe('adapters between sites', slow, () => {
       now.sites.rules(rank, (rules) => Object.assign(rules, { tables: { notes }, models: [tinyEncoder()] }))
     }
   })
+
+  /** Runs `tutti run --group`, which needs the broker for itself. */
+  async function runAtGroup(out: string, ...flags: string[]) {
+    const { name, home } = now.sites.local
+    await now.group.close()
+    vi.stubEnv('TUTTI_HOME', home)
+    const result = await tutti('run', '--group', name, ...flags, '--out', out, '--json').finally(vi.unstubAllEnvs)
+    now.group = await openGroup(name, { home, onNote() {} })
+    expect(result.exitCode, result.stdout + result.stderr).toBe(0)
+    return result
+  }
 
   async function trained(system: string, steps: number) {
     const model = (await loadPretrained(tinyEncoder())).replaceHead(2).adapt({ rank: 4 })
@@ -44,10 +56,7 @@ describe('adapters between sites', slow, () => {
   })
 
   it('trains adapters with tutti run --group', async () => {
-    const { name, home } = now.sites.local
     const out = join(now.root, 'run')
-    await now.group.close()
-    vi.stubEnv('TUTTI_HOME', home)
     const flags = [
       '--data',
       'notes',
@@ -62,8 +71,7 @@ describe('adapters between sites', slow, () => {
       '--steps',
       '200',
     ]
-    const { stdout, stderr } = await tutti('run', '--group', name, ...flags, '--out', out, '--json').finally(vi.unstubAllEnvs)
-    now.group = await openGroup(name, { home, onNote() {} })
+    const { stdout, stderr } = await runAtGroup(out, ...flags)
     expect(JSON.parse(stdout).score?.value, stderr).toBeGreaterThan(0.9)
     expect((await tutti('predict', out, '--input', 'bad film bad')).stdout).toMatch(/^bad/)
   })
@@ -84,10 +92,7 @@ describe('adapters between sites', slow, () => {
       using _north = offer(0)
       using _east = offer(1)
       using _south = offer(2)
-      const { name, home } = now.sites.local
       const out = join(now.root, 'chat')
-      await now.group.close()
-      vi.stubEnv('TUTTI_HOME', home)
       const flags = [
         '--data',
         'pairs',
@@ -104,8 +109,7 @@ describe('adapters between sites', slow, () => {
         '--steps',
         '60',
       ]
-      const { stdout, stderr } = await tutti('run', '--group', name, ...flags, '--out', out, '--json').finally(vi.unstubAllEnvs)
-      now.group = await openGroup(name, { home, onNote() {} })
+      const { stdout, stderr } = await runAtGroup(out, ...flags)
       expect(JSON.parse(stdout).score?.name, stdout + stderr).toBe('perplexity')
       expect((await tutti('predict', out, ...words.flatMap((word) => ['--input', ` ${word}`]))).stdout).toBe('"dog"\n"fish"\n"cat"\n')
 
@@ -116,6 +120,74 @@ describe('adapters between sites', slow, () => {
       for (const system of ['local', 'fl-secagg']) expect(await data.score((await train({ ...spec, system })).model)).toBeLessThan(before)
       using _empty = offer(2, '')
       await expect(data.score(model)).rejects.toThrow('site south refuses: one of its rows has no answer')
+    })
+
+    /** Gives each site 150 rows. `pooled` is a file with those of all sites. */
+    function offerRows(name: string, model: string, rowAt: (row: number, rank: number) => object) {
+      const all = [0, 1, 2].map((rank) => Array.from({ length: 150 }, (_, row) => rowAt(row, rank)))
+      const columns = Object.keys(all[0][0])
+      const field = (cell: unknown): string => `"${(typeof cell === 'string' ? cell : JSON.stringify(cell)).replaceAll('"', '""')}"`
+      const csv = (rows: object[]): string =>
+        writeTable(
+          now.root,
+          `${name}.csv`,
+          rows.map((row) => Object.values(row).map(field)),
+          columns,
+        )
+      const jsonLines = (rows: object[], part: number | string): string => {
+        const file = join(now.root, `${name}-${part}.jsonl`)
+        writeFileSync(file, rows.map((row) => JSON.stringify(row)).join('\n'))
+        return file
+      }
+      const changes = all.map((rows, rank) => {
+        const tables = { [name]: { file: rank === 0 ? csv(rows) : jsonLines(rows, rank), columns } }
+        return now.sites.rules(rank, (rules) => Object.assign(rules, { tables, models: [model] }))
+      })
+      return {
+        pooled: jsonLines(all.flat(), 'all'),
+        [Symbol.dispose]() {
+          for (const change of changes) change[Symbol.dispose]()
+        },
+      }
+    }
+
+    const chat = (user: string, assistant: string) => Object.entries({ user, assistant }).map(([role, content]) => ({ role, content }))
+    const template = '{% for tool in tools or [] %}{{ tool.name }}{% endfor %}{% for each in messages %}{{ each.content }};{% endfor %}'
+    const forms: [name: string, flags: string[], rowAt: (row: number, rank: number) => object][] = [
+      ['spaces', ['--target', 'completion'], (row) => ({ prompt: `${row}\n`, completion: row % 2 ? 'None' : ` a${row}` })],
+      ['tools', ['--text', 'dialog'], (row, rank) => ({ dialog: chat(`${row}`, 'cat'), tools: row % 2 ? [{ name: words[rank] }] : [] })],
+      ['lists', [], (row) => ({ prompt: chat(`${row}`, '').slice(0, 1), completion: row })],
+    ]
+
+    it.each(forms)('read %s as in one place', async (name, flags, rowAt) => {
+      const [base, out] = [join(now.root, `llama-${name}`), join(now.root, name)]
+      cpSync(llama, base, { recursive: true })
+      if (name === 'tools') writeFileSync(join(base, 'chat_template.jinja'), template)
+      using rows = offerRows(name, base, rowAt)
+      await runAtGroup(out, '--data', name, '--model', base, '--adapt', '2', '--max-tokens', '32', '--steps', '1', ...flags)
+      const model = loadModel(join(out, 'model.onnx'))
+      expect(model.table.text!.answers).toBe(true)
+      expect(model.table.text!.chat !== undefined).toBe(name !== 'spaces')
+      const { perplexity } = JSON.parse((await tutti('evaluate', out, rows.pooled, '--json')).stdout)
+      expect((await (await now.group.table(name)).score(model)) / perplexity).toBeCloseTo(1, 5)
+    })
+
+    it.each(['bsp', 'local'])('take the step of pooled rows with %s, although their answers differ in length', async (system) => {
+      const rows = words.map((prompt, rank) => ({ prompt, completion: 'a'.repeat(1 + 4 * rank) }))
+      using _ = offerRows('uneven', llama, (__, rank) => rows[rank])
+      const model = (await loadPretrained(llama, { maxTokens: 16 })).adapt({ rank: 2 })
+      const spec = { model, optimizer: optim.sgd({ learningRate: 0.1 }), loss: 'cross-entropy', until: { steps: 1 } } as const
+      const pooled = await train({ ...spec, data: datasets.fromRecords(rows, { target: 'none' }), globalBatchSize: 3 })
+      const apart = await train({ ...spec, data: await now.group.table('uneven'), system })
+      for (const { name } of model.model.parameters.filter(({ update }) => update !== 'nothing'))
+        expect([...apart.model.values[name]]).toEqual(Array.from(pooled.model.values[name], (value) => expect.closeTo(value, 5)))
+    })
+
+    it('learn a classifier if the target completion has classes', async () => {
+      using _ = offerRows('moods', llama, (row) => ({ prompt: `cat ${row}`, completion: row % 2 ? 'good' : 'bad' }))
+      const out = join(now.root, 'moods')
+      await runAtGroup(out, '--data', 'moods', '--model', llama, '--target', 'completion', '--max-tokens', '16', '--steps', '1')
+      expect(loadModel(join(out, 'model.onnx')).classes).toEqual(['bad', 'good'])
     })
   })
 

@@ -155,7 +155,9 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
     const parts = given ? [Array.from({ length }, (_, r) => given[r])] : blocks.map((block) => firstValues(block, c, length))
     const values = parts[0].concat(...parts.slice(1)).slice(0, length)
     // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
-    const fieldOf = cachedByValue((value) => (value === Infinity || value === -Infinity ? '' : (textOf(value, order) ?? '')))
+    const fieldOf = cachedByValue((value) =>
+      value === Infinity || value === -Infinity ? '' : (textOf(names?.[c] === 'tools' ? toolsAsText(value) : value, order) ?? ''),
+    )
     return (c === 0 || order || options.missingValues ? values : decisiveValues(values)).map(fieldOf)
   })
   const lineOf = (row: number): number => line + row
@@ -264,6 +266,9 @@ function textOf(value: unknown, order?: DateOrder): string | undefined {
   return typeof value === 'boolean' || typeof value === 'bigint' ? String(value) : undefined
 }
 
+/** The column `tools` of conversations has lists of objects. Like messages, they are kept as their JSON. */
+const toolsAsText = (value: unknown): unknown => (Array.isArray(value) && value.every(isNested) ? written(value) : value)
+
 function written(value: object): string {
   const plain = value instanceof Uint8Array ? Buffer.from(value) : value
   return JSON.stringify(plain, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part))
@@ -326,13 +331,14 @@ class ValueCells {
       const isText = role === 'categorical' || (role === 'label' && areLabelsText) || (!this.#days?.[c] && refusesNumbers(this.#table, c))
       if (!column && !isText && (role !== 'label' || filled.numbersFrom(at + c * columnStep, 1, count).length === count)) continue
       const order = isText ? this.#days?.[c] : undefined
+      const hasTools = this.#table.names?.[c] === 'tools'
       for (let r = 0, cell = at + c * columnStep; r < count; r++, cell++) {
         const value = column ? column[from + r] : cells[cell]
         if (typeof value === 'number' && !isText && Number.isFinite(value)) cells[cell] = value
         else if (typeof value === 'bigint' && !isText) cells[cell] = Number(value)
         else {
           cells[cell] = Number.NaN
-          const number = this.#numberOf(order ? textOf(value, order) : value)
+          const number = this.#numberOf(order ? textOf(value, order) : hasTools ? toolsAsText(value) : value)
           if (number === undefined) throw this.#nested(block, c, from + r)
           words[2 * cell] = number
         }

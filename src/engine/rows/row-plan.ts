@@ -43,6 +43,8 @@ export interface RowBlock extends RowRange {
 export interface RowOwners {
   /** The smallest group of rows that a sum may describe. */
   readonly leastCount: number
+  /** The share of this site in the tokens that a language model learns (default: its share of the rows). */
+  readonly share?: number
   /** Identifies the person of each row in the block of this site (default: each row is another person). */
   readonly persons?: Uint32Array | undefined
 }

@@ -10,12 +10,14 @@ import type { RowPlan } from './row-plan.ts'
 /** The random stream for the rows that replace those of a repeated person. */
 const replacementStream = 33
 
-/** The weight of a site in every sum of gradients or parameters. */
-export const shareOfSite = ({ blocks, rows }: RowPlan, rank: number): number => countOf(blocks[rank]!) / rows
+const shareOfRows = ({ blocks, rows }: RowPlan, rank: number): number => countOf(blocks[rank]!) / rows
+
+/** The weight of this site in every sum of gradients or parameters. */
+export const shareOfSite = (plan: RowPlan, rank: number): number => plan.owners?.share ?? shareOfRows(plan, rank)
 
 /** The number of rows that a site computes in a step. */
 export function siteBatchSize(plan: RowPlan, globalBatchSize: number, rank: number): number {
-  const wanted = Math.max(plan.owners!.leastCount, Math.round(globalBatchSize * shareOfSite(plan, rank)))
+  const wanted = Math.max(plan.owners!.leastCount, Math.round(globalBatchSize * shareOfRows(plan, rank)))
   return Math.min(wanted, countOf(plan.blocks[rank]!))
 }
 

@@ -10,7 +10,7 @@ import { findReader } from '../../data/readers/find-reader.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
-import { conversationIn, promptText, unreadableMessages } from '../../data/conversation.ts'
+import { conversationIn, isChatCell, promptText, unreadableMessages } from '../../data/conversation.ts'
 import { cached } from '../../nn/cached.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import type { TextJSON } from '../../nn/onnx/metadata.ts'
@@ -19,6 +19,7 @@ import { noAnswer } from '../../nn/pretrained/chat/example-tokens.ts'
 import type { ExampleColumns } from '../../nn/pretrained/chat/find-examples.ts'
 import type { FileReading } from './file-reading.ts'
 import { openTable } from './text-blocks.ts'
+import { areLabels, labelsNote, mayBeLabels } from '../../nn/pretrained/chat/are-labels.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -53,7 +54,7 @@ export async function readExamples(
   const cells: string[][] = []
   let row = 0
   for await (const record of cellRecords(path, options, { needed: names })) {
-    columns ??= chooseColumns(all, reading, known, (name) => textOf(record[name]))
+    columns ??= chooseColumns(all, reading, known, (name) => isChatCell(textOf(record[name]), name))
     if (!columns || (!isRequired && Object.values(columns).some((name) => ignored.includes(name)))) return undefined
     try {
       if (hasAnswer(record, columns, row)) cells.push(names.map((name) => cellText(record[name])))
@@ -65,6 +66,16 @@ export async function readExamples(
   const file = basename(path)
   if (!columns || cells.length === 0)
     throw new DataError(faultText(`text: ${file} has no answers`, 'at least one', 'none', 'check --target and --ignore'))
+  const answerAt = names.indexOf(columns.answerColumn!)
+  if (!isRequired && mayBeLabels(known, reading.target)) {
+    const hasLabels = areLabels(cells.map((each) => each[answerAt]))
+    note(
+      hasLabels
+        ? labelsNote
+        : 'completion has many different texts, so the model learns to write them (for a classifier, add --task classes)',
+    )
+    if (hasLabels) return undefined
+  }
   const used = Object.values(columns)
   if (cells.length < row) note(shownText(`${file}: leaving out ${counted(row - cells.length, 'row')} without an answer`))
   if (names.some((name) => !used.includes(name) && name !== 'tools')) note(shownText(`the model reads only ${joinWords(used)} of ${file}`))
@@ -73,7 +84,7 @@ export async function readExamples(
 
 const tableFormats = ['csv', 'tsv', 'xlsx', 'json', 'parquet', 'arrow']
 
-const cellText = (cell: unknown): string => (Number.isNaN(cell) ? '' : textOf(cell))
+export const cellText = (cell: unknown): string => (Number.isNaN(cell) ? '' : textOf(cell))
 
 /** The rows are checked here, because they have other numbers once some are held out. */
 function hasAnswer(record: Fields, { column, answerColumn }: ExampleColumns, row: number): boolean {

@@ -9,7 +9,7 @@ import { chooseObjective } from './choose-objective.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { requireTarget, withTestPairs, withTestShare } from './table-workload.ts'
 import type { OwnWorkload, WorkloadOptions } from './workload.ts'
-import { learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
+import { hasLabels, learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
 import { chooseHead, isFromPyTorch } from './choose-head.ts'
 import { hasRounds, ownWorkload } from './own-workload.ts'
 
@@ -32,7 +32,7 @@ export function fineTuningWorkload(
   options: FineTuning & { readonly findsNoAnswers?: boolean },
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { seed = 1, adapt, freeze = [], until, train, system } = options
-  const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows)
+  const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows) && !hasLabels(given.table.text!, rows)
   const continuesTexts = hasAnswers || (rows.target === undefined && predictsTokens(given.model))
   const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : undefined))
   if (!continuesTexts && objective.loss !== 'model') requireTarget(rows)

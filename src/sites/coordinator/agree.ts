@@ -18,6 +18,8 @@ export interface Agreement {
   readonly ranges: ReadonlyMap<string, readonly [number, number]>
   /** The columns whose words an owner has declared. Some of those words may be rare in the whole group. */
   readonly declared: readonly string[]
+  /** The columns in which a site has conversations. */
+  readonly chats: readonly string[]
   /** Lines for the coordinator, such as that the sites may mean the same with different words. */
   readonly doubts: readonly string[]
 }
@@ -55,7 +57,8 @@ export function agreeOn(sites: ReadonlyMap<string, Description>, options: TableO
   if (options.task === undefined && Number.isInteger(low) && high === low! + 1)
     doubts.push(`the target ${options.target} is learned as a number from ${low} to ${high} (${classesAdvice})`)
   const declared = all.filter(({ found }) => found.some(({ isDeclared }) => isDeclared)).map(({ name }) => name)
-  return { columns: features.map(agreedColumn), target, ranges, declared, doubts: doubts.map(shownText) }
+  const chats = all.filter(({ found }) => found.some(({ isChat }) => isChat)).map(({ name }) => name)
+  return { columns: features.map(agreedColumn), target, ranges, declared, chats, doubts: doubts.map(shownText) }
 }
 
 /** A column, with its description by each site at which it has values. */
@@ -121,5 +124,7 @@ function targetOf({ name, words }: AgreedColumn, sites: readonly Description[], 
 
 export function requireTwoClasses({ name, classes }: Target, advice: string): void {
   if (classes && classes.length < 2)
-    throw new DataError(shownText(`sites: the target ${name} has fewer than two frequent classes (${advice})`))
+    throw new DataError(shownText(`sites: the target ${name} has fewer than two frequent classes (${advice})`), {
+      frequentClasses: classes.length,
+    })
 }

@@ -87,7 +87,7 @@ export class Group implements PublicGroup {
     const { selection, doubts: leftOut } = await tallyWords(this.hub, this.patience, proposed, agreed.declared)
     for (const doubt of leftOut) this.patience.onNote(doubt)
     const doubts = [...agreed.doubts, ...leftOut]
-    return Object.assign(await SiteTable.open(this.hub, this.patience, selection, agreed.ranges), { doubts })
+    return Object.assign(await SiteTable.open(this.hub, this.patience, selection, agreed.ranges), { doubts, chats: agreed.chats })
   }
 
   close(): Promise<void> {

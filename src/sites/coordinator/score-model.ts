@@ -69,8 +69,8 @@ export async function countClusters(table: SiteTable, model: ScoredModel, signal
 
 /** The perplexity of a language model on the rows of all sites. They sum their losses and their numbers of tokens. */
 export async function scorePerplexity(table: SiteTable, model: TrainedModel, signal?: AbortSignal): Promise<Score> {
-  const { columns } = languageColumns(table.selection, model)
-  const { totals } = await table.ask({ ...plainScoring, ...table.rowsAfter([]), columns, model: networkOf(model) }, signal)
+  const { network, columns } = languageColumns(table, model)
+  const { totals } = await table.ask({ ...plainScoring, ...table.rowsAfter([]), columns, model: networkOf(network) }, signal)
   const [loss, tokens] = totals[0] ?? []
   if (loss === undefined || tokens === undefined) throw new ProtocolError('sites: the sums of the sites are incomplete')
   const isHeldOut = table.selection.heldOut > 0

@@ -43,6 +43,8 @@ export class SiteTable implements EstimatorDelegate {
   readonly sizes: readonly (readonly [number, number])[]
   /** Columns in which the sites may mean the same with different words. */
   doubts: readonly string[] = []
+  /** The columns that have conversations. */
+  chats: readonly string[] = []
   readonly #ranges: Agreement['ranges']
   #summary: { readonly hasQuantiles: boolean; readonly columns: readonly ColumnSummary[] } | undefined
 

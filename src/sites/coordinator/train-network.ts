@@ -10,7 +10,7 @@ import { automatic, type RunOptions, type TrainSpec } from '../../run/options/sp
 import { inUnitsOf, preprocess } from '../../run/prepare/preprocess.ts'
 import { type TrainRun, trainRunOf } from '../../run/train-result.ts'
 import { findSystem } from '../../systems/index.ts'
-import { asTokens, pretrainedHash } from '../shared/pretrained.ts'
+import { asTokens, pretrainedHash, templateOf } from '../shared/pretrained.ts'
 import type { Network, Training } from '../shared/training.ts'
 import { runAtSites } from './launch-sites.ts'
 import { defaultBatch, isLegacyRun } from './site-defaults.ts'
@@ -63,7 +63,7 @@ async function modelAndRows(table: SiteTable, spec: TrainSpec, { signal }: RunOp
       'sites: models of images and rerankers cannot be trained — expected one for a table or a text, or a language model',
     )
   if (given instanceof TrainedModel && generates(given)) {
-    const { network, columns } = languageColumns(table.selection, given)
+    const { network, columns } = languageColumns(table, given)
     return { network, steps: [], rows: tokenDataset(given.model, learned.text!, [], table.selection.table), known: network.table, columns }
   }
   if (given instanceof TrainedModel && learned.text) {
@@ -98,6 +98,8 @@ export function networkOf(given: Model | TrainedModel): Network {
     model: { ...model.toJSON() },
     values: Object.fromEntries(sent),
     // The name of a local model is its folder, which the sites need not learn.
-    ...(isKnown && { pretrained: { name: origin.name.split(/[\\/]/).slice(-1).join(), hash: pretrainedHash(model, given) } }),
+    ...(isKnown && {
+      pretrained: { name: origin.name.split(/[\\/]/).slice(-1).join(), hash: pretrainedHash(model, given), ...templateOf(given) },
+    }),
   }
 }

@@ -89,16 +89,12 @@ export async function planRequest(request: RequestFor<'train'>, place: Place): P
 /** A dataset with a block for each site. The blocks of the others are zeros that are never written, so they take no memory. */
 function amongOthers({ rows: sizes, leastCount, table }: RequestFor<'train'>, { names, rank, rows, hash }: Place): Dataset {
   const total = sumOf(sizes)
-  const spread = <T extends Tensor>(own: T, isRepeated = false): T => {
+  const spread = <T extends Tensor>(own: T): T => {
     const values = new (arrayConstructor(own.dtype))(total * rowLength(own))
-    if (isRepeated && rank !== undefined)
-      for (let at = 0; at < values.length; at += own.values.length) values.set(own.values.subarray(0, values.length - at), at)
     if (rank !== undefined) values.set(own.values, sumOf(sizes.slice(0, rank)) * rowLength(own))
     return { dtype: own.dtype, shape: [total, ...own.shape.slice(1)], values } as unknown as T
   }
-  // The loss of a language model is divided by the counted tokens of all sites. A site estimates those of the others from its own.
-  const target = rows.target && spread(rows.target, rows.rows > 0 && rowLength(rows.target) > 1)
-  const data = changeDataset(rows, { name: table, features: spread(rows.features), target }, hash)
+  const data = changeDataset(rows, { name: table, features: spread(rows.features), target: rows.target && spread(rows.target) }, hash)
   return withOwners(data, { sites: names.map((name, at) => ({ name, rows: sizes[at]! })), leastCount })
 }
 

@@ -14,6 +14,8 @@ export const description = v.strictObject({
       ...column.entries,
       /** The column has no values, so its type is unknown. */
       isEmpty: v.optional(v.boolean()),
+      /** Most of its cells are conversations. */
+      isChat: v.optional(v.boolean()),
       /** Its categories or classes include those in the owner's rules, which may be rare. */
       isDeclared: v.optional(v.boolean()),
       /** With differential privacy, the lowest and the highest number in the owner's rules. */
@@ -34,7 +36,8 @@ export type Description = v.InferOutput<typeof description>
 /** The rows of a request, and their agreed form. */
 export const selection = {
   table: name,
-  columns: list(column, most.columns),
+  /** `holds` tells a language model what a column has. Without it, the model learns running text. */
+  columns: list(v.strictObject({ ...column.entries, holds: v.optional(v.picklist(['prompts', 'answers', 'tools'])) }), most.columns),
   /** Without `classes`, the target has values. */
   target: v.optional(v.strictObject({ name: label, classes: v.optional(list(label, most.classes)) })),
   /** The tenths of the rows that are held out. A finer choice would let two requests differ by a single row. */

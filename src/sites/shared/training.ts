@@ -13,7 +13,14 @@ export const network = v.strictObject({
   /** The values of all parameters, except those that a pretrained model supplies. Without them, they are drawn from the seed. */
   values: v.optional(v.record(label, v.instance(Float32Array))),
   /** A model that each site has. `hash` covers its tokenizer and its frozen parameters, and `name` is only for messages. */
-  pretrained: v.optional(v.strictObject({ name: label, hash: token })),
+  pretrained: v.optional(
+    v.strictObject({
+      name: label,
+      hash: token,
+      /** Set if a language model does not use a chat template of its own. */
+      template: v.optional(v.picklist(['plain', 'none'])),
+    }),
+  ),
 })
 export type Network = v.InferOutput<typeof network>
 

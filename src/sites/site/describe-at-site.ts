@@ -14,6 +14,7 @@ import { declaredWords, type OfferedColumn, type OwnTable, type Selected } from 
 import { refuseUnless } from './rules.ts'
 import { cellOf } from './table-csv.ts'
 import type { Outcome, Task } from './task.ts'
+import { isChatCell } from '../../data/conversation.ts'
 
 type Described = Description['columns'][number]
 
@@ -48,9 +49,18 @@ export function describeAtSite(request: RequestFor<'describe'>, { table, rules }
     ...(column.words && { words: wordsOf(column, most.categories) }),
     ...(column.date && { date: column.date }),
     ...(declaredWords(column) && { isDeclared: true }),
+    ...(hasConversations(column) && { isChat: true }),
     isEmpty: column.values.every(Number.isNaN),
   }))
   return { ...common, columns, ...(target && hasClasses(target) && { classes: wordsOf(target, most.classes) }) }
+}
+
+/** The majority decides, so that the description says nothing about a single row. */
+function hasConversations({ name, words = [], values }: OfferedColumn): boolean {
+  const areChats = words.map((text) => isChatCell(text, name))
+  if (!areChats.includes(true)) return false
+  const codes = values.filter((code) => !Number.isNaN(code))
+  return 2 * codes.filter((code) => areChats[code]).length > codes.length
 }
 
 function hasClasses(target: OfferedColumn): boolean {

@@ -63,6 +63,11 @@ export class Dictionary {
     return `${rule} names the column '${name}', but the file has none${didYouMean(name, names) || ` — expected one of ${listed(names)}`}`
   }
 
+  /** Whether a rule changes the values of a column. */
+  changes(at: number): boolean {
+    return this.#words.has(at) || this.#scale.has(at)
+  }
+
   /** A column in the terms of the group. `words` applies before `scale`, so it can remove a code such as −9. */
   column(at: number): Column {
     const [own, words, scale] = [columnAt(this.#file, at), this.#words.get(at), this.#scale.get(at)]

@@ -14,7 +14,7 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { type Model, modelFromJSON, type ModelJSON } from '../../nn/model.ts'
 import { highestClass } from '../../systems/shared/highest-class.ts'
 import { requireOfferedEstimator } from '../shared/offered.ts'
-import { pretrainedHash } from '../shared/pretrained.ts'
+import { pretrainedHash, withTemplate } from '../shared/pretrained.ts'
 import { most } from '../shared/fields.ts'
 import type { RequestFor } from '../shared/request.ts'
 import type { Network } from '../shared/training.ts'
@@ -49,7 +49,9 @@ export async function ownNetwork({ model: json, values, pretrained }: Network, d
   if (!pretrained) return values ? new TrainedModel(model, values) : model
   for (const name of rules.models) {
     const own = await loadPretrained(name.startsWith('hf:') || isAbsolute(name) ? name : join(dir, name))
-    if (pretrainedHash(model, own) === pretrained.hash) return new TrainedModel(model, { ...own.values, ...values }, own.table)
+    const table = withTemplate(own.table, pretrained)
+    if (pretrainedHash(model, { values: own.values, table }) === pretrained.hash)
+      return new TrainedModel(model, { ...own.values, ...values }, table)
   }
   throw new Refusal(`it has no equal copy of the model ${shownText(pretrained.name)} (its owner must add it to models in the rules)`)
 }

@@ -30,6 +30,8 @@ export interface Selected {
 /** A column with the name, the words and the unit of the group, and its entry in the rule `ranges`. */
 export interface OfferedColumn extends Column {
   readonly range: TableRules['ranges'][string] | undefined
+  /** Its name in the file, unless a rule changes its values. */
+  readonly unchangedFrom?: string | undefined
 }
 
 /** The categories or classes that the owner has declared. */
@@ -81,7 +83,11 @@ export class OwnTable {
     this.file = file
     this.#rules = rules
     this.#places = [...new Set(places)].filter((at) => at !== personAt)
-    this.columns = this.#places.map((at) => ({ ...dictionary.column(at), range: ranges.get(at) }))
+    this.columns = this.#places.map((at) => ({
+      ...dictionary.column(at),
+      range: ranges.get(at),
+      unchangedFrom: dictionary.changes(at) ? undefined : file.columns[at]!.name,
+    }))
     this.ids = rowIds(file)
     this.persons = person && personHashes(person)
     const warnings = [...dictionary.warnings, ...personWarnings(file, person), ...centuryWarnings(this.columns)]

@@ -8,6 +8,8 @@ import { findReader } from '../../data/readers/find-reader.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import { localCopy, requireQuery } from '../../data/remote/local-copy.ts'
 import { remoteKind } from '../../data/remote/remote-source.ts'
+import { cellRecords } from '../../data/tables/cell-records.ts'
+import { rowOptions } from '../../estimators/predict/file-reading.ts'
 
 export interface TableSource {
   /** A path or an address. An address may contain a password. */
@@ -21,7 +23,23 @@ export interface TableSource {
 export const usualReading = { guessTypes: false }
 
 /** Reads all columns of a file as features. @throws {DataError} if they have no names, by which sites could match them */
-export async function readTable({ file, read, ...source }: TableSource, signal?: AbortSignal): Promise<Table> {
+export const readTable = (source: TableSource, signal?: AbortSignal): Promise<Table> => withTable(source, signal, (table) => table)
+
+/** Reads a table, and from the same copy of its file the unchanged cells of some columns. */
+export function readCells(source: TableSource, needed: readonly string[], signal: AbortSignal) {
+  return withTable(source, signal, async (table, path) => {
+    const options = { ...rowOptions(source.read ?? {}), header: true, keepsEmpty: false }
+    const records: Record<string, unknown>[] = []
+    for await (const record of cellRecords(path, options, { needed, signal })) records.push(record)
+    return { table, records }
+  })
+}
+
+async function withTable<Result>(
+  { file, read, ...source }: TableSource,
+  signal: AbortSignal | undefined,
+  use: (table: Table, path: string) => Result | Promise<Result>,
+): Promise<Result> {
   const { query = source.query, ...options }: { query?: string | undefined; encoding?: string } = read ?? {}
   requireQuery([file], query, 'query')
   using copy = remoteKind(file) && (await localCopy(file, { query, encoding: options.encoding, ...(signal && { signal }) }))
@@ -33,7 +51,7 @@ export async function readTable({ file, read, ...source }: TableSource, signal?:
   const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
   const table = tableOf(await readFile(path, { ...full, ...guessing, ...options, target: 'none' } as object))
   requireUsualCentury(table)
-  if (table.isNamed) return table
+  if (table.isNamed) return await use(table, path)
   throw new DataError(shownText(`sites: ${shownAddress(file)} has no header — expected the names of the columns in its first line`))
 }
 

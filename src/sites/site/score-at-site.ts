@@ -25,7 +25,7 @@ export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { tr
   const given = 'estimator' in model ? undefined : await ownNetwork(model, dir, rules)
   await using network = given instanceof TrainedModel ? given : undefined
   if (network && generates(network)) {
-    const rows = tokenRowsAt(request, network, task, numbers)
+    const rows = await tokenRowsAt(request, network, task, numbers)
     const { loss, tokens } = await scoreTokens(network, rows, { intraOpThreads: rules.cores, signal: attempt.signal })
     await (await attempt.openSums())(Float64Array.of(loss, tokens))
     return {}

@@ -24,7 +24,7 @@ import { scoringCost } from '../shared/scores.ts'
 import type { Outcome, Task } from './task.ts'
 import { withLargeLeaves } from './large-leaves.ts'
 import { requireBudget, spend } from './ledger.ts'
-import { ownJob } from './own-job.ts'
+import { ownJob, withShareOfTokens } from './own-job.ts'
 import { ownNetwork, prepared } from './own-model.ts'
 import { Refusal, refuseUnless, type Rules } from './rules.ts'
 import { runWorker } from './run-worker.ts'
@@ -44,7 +44,7 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   const { members, run = '', step } = attempt.start
   const given = request.training.job
   const network = given.kind === 'train' ? await ownNetwork(given.network, dir, rules) : undefined
-  const rows = inputRows(request, task, numbers, network instanceof TrainedModel ? network : undefined)
+  const rows = await inputRows(request, task, numbers, network instanceof TrainedModel ? network : undefined)
   const persons = table.personsOf(numbers)
 
   // A checkpoint of other rows or of another request has another folder, so it is never resumed.
@@ -69,7 +69,8 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   task.onFinished(() => rmSync(out, { recursive: true, force: true }))
   using _ = keepRows([plan.data])
   const sum = await attempt.openSums(resume ? readFileSync(join(resume, historyFile)) : undefined)
-  const job = offeredSystem(request.training.system).family === 'boosting' ? await withLargeLeaves(own, sum, task.note) : own
+  const weighted = network instanceof TrainedModel && generates(network) ? await withShareOfTokens(own, rows, sum) : own
+  const job = offeredSystem(request.training.system).family === 'boosting' ? await withLargeLeaves(own, sum, task.note) : weighted
   // A new checkpoint must never lie beside the hash of an older one.
   removeSteps(out, (each) => each > step)
   const { result, usage } = await runWorker({
@@ -97,10 +98,16 @@ export async function trainAtSite(request: RequestFor<'train'>, task: Task, numb
   }
 }
 
-function inputRows(request: RequestFor<'train'>, task: Task, numbers: Int32Array, network: TrainedModel | undefined): Dataset {
+async function inputRows(
+  request: RequestFor<'train'>,
+  task: Task,
+  numbers: Int32Array,
+  network: TrainedModel | undefined,
+): Promise<Dataset> {
   const raw = task.table.rowsOf(request, numbers)
   if (!network?.table.text) return prepared(request, task.rules)(raw)
-  if (generates(network)) return tokenDataset(network.model, network.table.text, tokenRowsAt(request, network, task, numbers), raw.name)
+  if (generates(network))
+    return tokenDataset(network.model, network.table.text, await tokenRowsAt(request, network, task, numbers), raw.name)
   return asTokens(raw, task.table.textsOf(request.columns[0]?.name ?? '', numbers), network)
 }
 

@@ -1,5 +1,5 @@
 /** `tutti run --group` trains a network at the sites of a group. */
-import { ConfigError } from '../../../base/errors.ts'
+import { ConfigError, DataError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
@@ -38,6 +38,7 @@ import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { shorten, stepsOf } from '../../../nn/shorten.ts'
 import type { SiteTable } from '../../../sites/coordinator/site-table.ts'
 import { languageColumns } from '../../../sites/coordinator/text-columns.ts'
+import { labelsNote, mayBeLabels } from '../../../nn/pretrained/chat/are-labels.ts'
 
 /** The settings that apply to the rows of a group. */
 const atSites = [
@@ -56,7 +57,8 @@ export async function runAtSites(
   const settings = { model: plainModel, ...given }
   const { data, target, task, ignore, epsilon, timeoutMs } = settings
   const opened = isTrained(settings.model) ? await openTrained(settings, output) : undefined
-  const mayWrite = isTextTask(settings) || (task === undefined && (target === undefined || target === 'completion'))
+  const mayWrite =
+    isTextTask(settings) || (task === undefined && [undefined, 'completion', opened?.table.text?.answerColumn].includes(target))
   const writes = mayWrite && opened !== undefined && generates(opened)
   if (isTextTask(settings) && !writes)
     throw new ConfigError('--task text: sites train only pretrained language models — expected one in --model, which all owners have')
@@ -68,11 +70,14 @@ export async function runAtSites(
   clock.enter('read')
   const onNote = (text: string): void => output.note(text)
   await using group = await Group.open(settings.group!, { timeoutMs, signal: stop.signal, onNote })
-  const goal = writes ? { test: ownDefaults.testShare } : { target: String(target), task }
-  const table = await group.siteTable(data, { ...goal, ignore: ignore?.flat().map(String), epsilon })
+  const tableFor = (goal: object) => group.siteTable(data, { ...goal, ignore: ignore?.flat().map(String), epsilon })
+  const mayPredict = writes && (task ?? settings.text) === undefined && mayBeLabels(opened.table.text!, target)
+  const labelled = mayPredict ? await tableFor({ target }).catch(unlessClassesAreRare) : undefined
+  if (labelled) onNote(labelsNote)
+  const table = labelled ?? (await tableFor(writes ? { test: ownDefaults.testShare } : { target: String(target), task }))
   clock.enter('prepare')
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
-  const trained = writes ? languageModelAt(table, opened, settings) : opened
+  const trained = writes && !labelled ? languageModelAt(table, opened, settings) : opened
   const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, trained)
   const workload = workloadAtSites(table, pooled, system, isLegacyRun(flags.resume))
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
@@ -96,12 +101,18 @@ export async function runAtSites(
   return { record: { ...record, summary: { ...record.summary, stages } }, dir, findings: judged && findingsSection(judged, report) }
 }
 
+/** A target without frequent classes has answers. Every other error is thrown again. */
+function unlessClassesAreRare(error: unknown): undefined {
+  if (error instanceof DataError && 'frequentClasses' in error.details) return undefined
+  throw error
+}
+
 /** The coordinator does not know the longest text, and the memory of a site grows with this length. */
 const usualTokens = 256
 
-function languageModelAt({ selection }: SiteTable, opened: TrainedModel, settings: RunSettings): TrainedModel {
+function languageModelAt(atGroup: SiteTable, opened: TrainedModel, settings: RunSettings): TrainedModel {
   const { text, target, maxTokens } = settings
-  const { network } = languageColumns(selection, opened, { text: text && String(text), target, isRequired: isTextTask(settings) })
+  const { network } = languageColumns(atGroup, opened, { text: text && String(text), target, isRequired: isTextTask(settings) })
   const { model, values, table } = network
   const isLong = maxTokens === undefined && !table.text!.isUncached && stepsOf(model) > usualTokens
   return isLong ? new TrainedModel(shorten(model, usualTokens), values, table) : network

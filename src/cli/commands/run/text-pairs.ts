@@ -55,7 +55,7 @@ async function readPairs(known: TextJSON | undefined, settings: RunSettings, out
   const path = await pathOfTable(data, settings, output)
   const found = await readExamples(path, known ?? {}, {
     ...present({ text: text && String(text), target, ignore: ignore?.flat(), rows, sheet, headerRow, encoding }),
-    isRequired: isTextTask(settings) || known?.source !== undefined,
+    isRequired: isTextTask(settings) || known?.source !== undefined || (settings.template === false && target !== undefined),
     note: (line) => output.note(line),
   })
   const unused = found && forNumbers.find((name) => settings[name] !== undefined)

@@ -21,7 +21,7 @@ export function chooseColumns(
   names: readonly string[],
   { text, target, isRequired }: NamedColumns,
   known: Pick<TextJSON, 'column' | 'answerColumn'>,
-  firstOf: (name: string) => string,
+  isChat: (name: string) => boolean,
 ): ExampleColumns | undefined {
   const nameOf = (flag: string, column: string): string => {
     const place = names.includes(column) ? column : column === 'first' ? 0 : column === 'last' ? -1 : column
@@ -30,7 +30,7 @@ export function chooseColumns(
   const usualAnswer = [known.answerColumn, 'completion'].find((name) => names.includes(name!))
   if (target === undefined) {
     if (!isRequired && text !== undefined && !names.includes(text)) return undefined
-    const found = exampleColumns(names, text === undefined ? known : { column: nameOf('--text', text) }, firstOf)
+    const found = exampleColumns(names, text === undefined ? known : { column: nameOf('--text', text) }, isChat)
     if (found || !isRequired) return found
   } else if (!isRequired && (target !== usualAnswer || (target !== known.answerColumn && !names.includes('prompt')))) return undefined
 

@@ -1,11 +1,12 @@
 /** Finds the prompts and the answers among the columns of a table. */
-import { promptText, startsAsMessages } from '../../../data/conversation.ts'
+import { isChatCell, promptText } from '../../../data/conversation.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
 import { textsOf } from '../text-rows.ts'
 import { chatOf } from './chat-template.ts'
-import { type Example, hasMessages } from './example-tokens.ts'
+import type { Example } from './example-tokens.ts'
 import { generates } from '../../inference/generation/generates.ts'
+import { areLabels, mayBeLabels } from './are-labels.ts'
 
 /** Without `answerColumn`, the column has whole conversations. */
 export interface ExampleColumns {
@@ -15,28 +16,25 @@ export interface ExampleColumns {
 
 /**
  * The columns that a model has learned from, or else those with the usual names.
- * @param firstOf - Returns the first text of a column
+ * @param isChat - Whether a column has conversations
  * @returns undefined if the table has only running text
  */
 export function exampleColumns(
   names: readonly string[],
   { column, answerColumn }: Pick<TextJSON, 'column' | 'answerColumn'>,
-  firstOf: (name: string) => string,
+  isChat: (name: string) => boolean,
 ): ExampleColumns | undefined {
   const has = (name: string | undefined): name is string => name !== undefined && names.includes(name)
   if (has(column) && has(answerColumn)) return { column, answerColumn }
-  if (has(column) && answerColumn === undefined) {
-    const first = firstOf(column)
-    return (column === 'messages' ? startsAsMessages(first) : hasMessages({ prompt: first }, 0)) ? { column } : undefined
-  }
-  if (has('messages') && startsAsMessages(firstOf('messages'))) return { column: 'messages' }
+  if (has(column) && answerColumn === undefined) return isChat(column) ? { column } : undefined
+  if (has('messages') && isChat('messages')) return { column: 'messages' }
   return has('prompt') && has('completion') ? { column: 'prompt', answerColumn: 'completion' } : undefined
 }
 
 /** {@link exampleColumns} of a dataset. Its target counts as a column, because readers take the last one for it. */
 export function columnsOfExamples(rows: Dataset, text: TextJSON): ExampleColumns | undefined {
   const names = [...(rows.featureNames ?? []), ...(rows.targetName === undefined ? [] : [rows.targetName])]
-  return exampleColumns(names, text, (name) => columnTexts(rows, name)[0] ?? '')
+  return exampleColumns(names, text, (name) => isChatCell(columnTexts(rows, name)[0] ?? '', name))
 }
 
 /** Whether the model writes text, and the rows have answers and no other target. */
@@ -44,6 +42,10 @@ export function learnsAnswers(trained: Parameters<typeof generates>[0], rows: Da
   const columns = generates(trained) ? columnsOfExamples(rows, trained.table.text!) : undefined
   return columns !== undefined && (rows.target === undefined || Object.values(columns).includes(rows.targetName))
 }
+
+/** Whether the target of the rows needs a new head, although it has the usual name of answers. */
+export const hasLabels = (text: TextJSON, rows: Dataset): boolean =>
+  mayBeLabels(text, rows.targetName) && areLabels(columnTexts(rows, rows.targetName!))
 
 function columnTexts(rows: Dataset, name: string): readonly string[] {
   const { target, targetName, classes } = rows
@@ -55,9 +57,16 @@ function columnTexts(rows: Dataset, name: string): readonly string[] {
 
 export function examplesOf(rows: Dataset, { column, answerColumn }: ExampleColumns): Example[] {
   const answers = answerColumn === undefined ? undefined : columnTexts(rows, answerColumn)
-  const tools = rows.featureNames?.includes('tools') ? columnTexts(rows, 'tools') : []
-  return columnTexts(rows, column).map((cell, row) => ({ prompt: promptText(cell, column, tools[row], row), answer: answers?.[row] }))
+  const tools = rows.featureNames?.includes('tools') ? columnTexts(rows, 'tools') : undefined
+  return examplesIn(column, { prompts: columnTexts(rows, column), answers, tools })
 }
+
+/** The cells of each column that a language model learns from. */
+export type ExampleCells = Partial<Record<'prompts' | 'answers' | 'tools', readonly string[] | undefined>>
+
+/** @param column - The name of the column of prompts */
+export const examplesIn = (column: string, { prompts = [], answers, tools }: ExampleCells): Example[] =>
+  prompts.map((cell, row) => ({ prompt: promptText(cell, column, tools?.[row], row), answer: answers?.[row] }))
 
 /** The settings of a model that learns from these columns. @param isChat - Whether they have messages, which need a template */
 export function answeringText(text: TextJSON, columns: ExampleColumns, isChat = false): TextJSON {
