@@ -73,6 +73,9 @@ describe('a language model', () => {
     } finally {
       child.kill()
     }
+    const withTools = (tools: unknown) => model.predict(data.fromRecords([{ messages, tools }] as never, { target: 'none' }))
+    expect((await withTools([{ name: 'bark' }])).texts).toEqual(['wow'])
+    await expect(withTools('bark')).rejects.toThrow('the tools cannot be read')
     expect(textsOf(await json('predict', out, '--input', 'user: dog\n\nassistant: w', '--no-template'))).toEqual(['ow'])
     await json('export', out, '-o', `${out}-python/`, '--base', tiny('llama'))
     expect(readFileSync(`${out}-python/chat_template.jinja`, 'utf8')).toBe(model.table.text!.chat!.template)
@@ -168,4 +171,5 @@ it.each(imported)('$name computes as in transformers, and learns pairs', async (
   const sounds = pairs.with(0, { prompt: 'cat', completion: 'mia' })
   const out = await run(name, write('pairs.csv', repeated(sounds)), '--model', tiny(name))
   expect(textsOf(await json('predict', out, write('new.csv', sounds)))).toEqual(['mia', 'wow'])
+  expect((await tutti('export', out, '-o', `${out}-python/`, '--base', tiny(name))).stderr).toMatch(/--names hugging-face/)
 })

@@ -52,7 +52,10 @@ export function promptsOf(given: unknown, { column }: TextJSON): readonly string
   const rows = isConversation(given) ? [given] : given
   const usual = (names: readonly string[] = []): string | undefined => usualTextColumn(names, column, true)
   const hasPrompts = (names: readonly string[] = []): boolean => names.includes('messages') || names.includes('prompt')
-  if (isDataset(rows) && hasPrompts(rows.featureNames)) return textsOf(rows, usual(rows.featureNames)).texts
+  if (isDataset(rows) && hasPrompts(rows.featureNames)) {
+    const tools = rows.featureNames!.includes('tools') ? textsOf(rows, 'tools').texts : []
+    return textsOf(rows, usual(rows.featureNames)).texts.map((cell, row) => promptText(cell, undefined, tools[row], row))
+  }
   const hasPrompt = (row: unknown): boolean => isMessages(row) || (kinds.object.fits(row) && hasPrompts(Object.keys(row as object)))
   if (!Array.isArray(rows) || !rows.some(hasPrompt)) return textsOf(rows, column).texts
   return rows.map((each, row) => {

@@ -57,6 +57,10 @@ export const cannotExport = (what: string, expected: string, got: string, fix = 
  */
 export async function pythonModel(trained: TrainedModel, from: string, options: PretrainedOptions): Promise<PythonModel> {
   const { text, image } = trained.table
+  if (text?.isUncached) {
+    const fix = 'export its weights with -o FILE.safetensors --names hugging-face, and use load_state_dict'
+    throw cannotExport('this model cannot become a folder', 'one that was read from safetensors', 'one from an ONNX file', fix)
+  }
   const base = await readPretrained(from, { ...options, ...(text && { maxTokens: stepsOf(trained.model) }) })
   const { type, names } = base
   if (!names || !Object.hasOwn(families, type))
