@@ -155,7 +155,7 @@ describe('adapters between sites', slow, () => {
     const template = '{% for tool in tools or [] %}{{ tool.name }}{% endfor %}{% for each in messages %}{{ each.content }};{% endfor %}'
     const forms: [name: string, flags: string[], rowAt: (row: number, rank: number) => object][] = [
       ['spaces', ['--target', 'completion'], (row) => ({ prompt: `${row}\n`, completion: row % 2 ? 'None' : ` a${row}` })],
-      ['tools', ['--text', 'dialog'], (row, rank) => ({ dialog: chat(`${row}`, 'cat'), tools: row % 2 ? [{ name: words[rank] }] : [] })],
+      ['tools', [], (row, rank) => ({ dialog: chat(`${row}`, 'cat'), tools: row % 2 ? [{ name: words[rank] }] : [] })],
       ['lists', [], (row) => ({ prompt: chat(`${row}`, '').slice(0, 1), completion: row })],
     ]
 

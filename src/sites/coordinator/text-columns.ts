@@ -25,16 +25,18 @@ export function languageColumns({ selection, chats }: SiteTable, given: TrainedM
     ? answeringText(known, found, Object.values(found).some(isChat))
     : continuingText(known, textColumn(columns, named.text ?? known.column))
   if (!found && (named.text ?? text.column) !== text.column)
-    throw new ConfigError(`--text: the sites offer no such column of text — expected ${listed(names)}, got ${named.text}`)
+    throw new ConfigError(`--text: the sites offer no such column of text — expected ${listed(textNames(columns))}, got ${named.text}`)
   const asked: Selection['columns'] = [{ name: text.column!, words: [], ...(found && { holds: 'prompts' }) }]
   if (found?.answerColumn !== undefined) asked.push({ name: found.answerColumn, words: [], holds: 'answers' })
   if (found && isChat(found.column) && names.includes('tools')) asked.push({ name: 'tools', words: [], holds: 'tools' })
   return { network: new TrainedModel(given.model, given.values, { ...given.table, text }), columns: asked }
 }
 
+const textNames = (columns: readonly AgreedColumn[]): string[] => columns.filter(({ words }) => words).map(({ name }) => name)
+
 /** The column that a text model reads. @param known - The one that it has read before */
 export function textColumn(columns: readonly AgreedColumn[], known: string | undefined): string {
-  const names = columns.filter(({ words }) => words).map(({ name }) => name)
+  const names = textNames(columns)
   if (known !== undefined && names.includes(known)) return known
   if (names.length === 1) return names[0]!
   throw new ConfigError(

@@ -1,6 +1,7 @@
 /** Tells whether a target named `completion` has answers to write, or labels for a new head, as every target had in tutti 0.4.0. */
 import { isNumber } from '../../../data/preprocessing/table.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
+import { isChatCell } from '../../../data/conversation.ts'
 
 /** A model with an encoder can only write, and a model that has learned the answers of a column continues with them. */
 export const mayBeLabels = ({ source, answerColumn }: Pick<TextJSON, 'source' | 'answerColumn'>, target: string | undefined): boolean =>
@@ -11,6 +12,7 @@ const fewClasses = 20
 
 /** Whether the cells of a column are numbers, or a few texts that repeat. */
 export function areLabels(cells: readonly string[]): boolean {
+  if (isChatCell(cells[0] ?? '', 'completion')) return false
   const distinct = [...new Set(cells.map((cell) => cell.trim()))]
   const rowsOfClass = distinct.length <= fewClasses ? 2 : 5
   // Some cells of a column of numbers may mark missing values.

@@ -27,7 +27,9 @@ export function exampleColumns(
   const has = (name: string | undefined): name is string => name !== undefined && names.includes(name)
   if (has(column) && has(answerColumn)) return { column, answerColumn }
   if (has(column) && answerColumn === undefined) return isChat(column) ? { column } : undefined
-  if (has('messages') && isChat('messages')) return { column: 'messages' }
+  const others = names.filter((name) => name !== 'tools')
+  const usual = others.length === 1 ? others[0] : 'messages'
+  if (has(usual) && isChat(usual)) return { column: usual }
   return has('prompt') && has('completion') ? { column: 'prompt', answerColumn: 'completion' } : undefined
 }
 
