@@ -86,9 +86,14 @@ export function adapt<I extends InputShapes>({ model, values }: Weighted<I>, opt
  * Adds the adapters to their weights. The result has the graph and the parameter names from before {@link adapt}, can be trained in full
  * again, and predicts the same as the adapted model, up to rounding. A model without adapters stays as it is.
  */
-export function merge<I extends InputShapes>({ model, values }: Weighted<I>): Weighted<I> {
+export function merge<I extends InputShapes>(adapted: Weighted<I>): Weighted<I> {
+  return mergeSome(adapted, () => true)
+}
+
+/** Like {@link merge}, but the result has only the values that are needed. */
+export function mergeSome<I extends InputShapes>({ model, values }: Weighted<I>, isNeeded: (name: string) => boolean): Weighted<I> {
   const plain = withoutAdapters(model)
-  const merged = Object.fromEntries(plain.parameters.map(({ name }) => [name, values[name]!]))
+  const merged = Object.fromEntries(plain.parameters.filter(({ name }) => isNeeded(name)).map(({ name }) => [name, values[name]!]))
   const valuesOf = (node: Product): Float32Array => values[node.inputs[1]!.slice(parameterPrefix.length)]!
   for (const { product, first, factor, second } of adaptersOf(model.graph)) {
     const name = product.inputs[1]!.slice(parameterPrefix.length)

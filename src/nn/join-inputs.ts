@@ -62,6 +62,7 @@ export interface JoinedPart {
   readonly end: number
   /** The shape of one sample. */
   readonly shape: readonly number[]
+  readonly isInteger: boolean
 }
 
 /** The original inputs, if the model comes from {@link joinInputs}. Unread inputs are missing. */
@@ -78,6 +79,7 @@ export function joinedParts({ nodes }: Graph, input: string): JoinedPart[] {
     const { start, end } = slice.attrs
     const own = nodes.slice(nodes.indexOf(slice), nodes.indexOf(slice) + 3).filter(({ layer }) => layer === slice.layer)
     const shape = own.at(-1)!.shape.slice(1).map(Number)
-    return { name: slice.layer!, start, end, shape: elementCount(shape) === end - start ? shape : [end - start] }
+    const isInteger = own.some(({ dtype }) => dtype === 'int32')
+    return { name: slice.layer!, start, end, isInteger, shape: elementCount(shape) === end - start ? shape : [end - start] }
   })
 }

@@ -22,6 +22,8 @@ export interface StateDict {
   readonly merged?: readonly string[]
   /** The parts of PyTorch's training step that tutti leaves out. */
   readonly skipped?: readonly string[]
+  /** Says that the module seems to compute a loss that tutti does not use. */
+  readonly lossWarning?: string
   /** For each name that only tutti 0.4 used, the parameters that it stands for. A constant has none. */
   readonly formerNames?: Readonly<Record<string, readonly string[]>>
 }

@@ -19,16 +19,19 @@ async function json(...args: string[]) {
 }
 
 describe('arrays that match the inputs by name', slow, () => {
-  it.each(['shop', 'autoencoder', 'tagger', 'pixels', 'classes', 'labels'])('%s is scored, trained, resumed and exported', async (name) => {
-    const [model, rows, out] = [golden(`${name}.onnx`), golden(`${name}.npz`), join(home, name)]
-    expect((await json('evaluate', model, rows)).loss).toBeCloseTo(pytorch[name]!.first, 5)
-    await json('run', '--model', model, '--data', rows, '--steps', '2', '--out', out, ...quick)
-    await json('run', '--resume', out, '--steps', '4')
-    expect(Object.keys(loadModel(out).values)).toEqual(Object.keys(loadModel(model).values))
-    expect((await json('evaluate', out, rows)).loss).toBeLessThan(pytorch[name]!.first)
-    expect((await json('predict', out, rows)).predictions).toHaveLength(8)
-    await json('export', out, '-o', join(out, 'weights.safetensors'), '--names', 'hugging-face')
-  })
+  it.each(['shop', 'autoencoder', 'tagger', 'pixels', 'classes', 'labels', 'bytes'])(
+    '%s is scored, trained, resumed and exported',
+    async (name) => {
+      const [model, rows, out] = [golden(`${name}.onnx`), golden(`${name}.npz`), join(home, name)]
+      expect((await json('evaluate', model, rows)).loss).toBeCloseTo(pytorch[name]!.first, 5)
+      await json('run', '--model', model, '--data', rows, '--steps', '2', '--out', out, ...quick)
+      await json('run', '--resume', out, '--steps', '4')
+      expect(Object.keys(loadModel(out).values)).toEqual(Object.keys(loadModel(model).values))
+      expect((await json('evaluate', out, rows)).loss).toBeLessThan(pytorch[name]!.first)
+      expect((await json('predict', out, rows)).predictions).toHaveLength(8)
+      await json('export', out, '-o', join(out, 'weights.safetensors'), '--names', 'hugging-face')
+    },
+  )
 
   const onClasses = (rows: string, out: string) => [
     'run',
@@ -53,6 +56,14 @@ describe('arrays that match the inputs by name', slow, () => {
     expect(loadModel(join(home, 'two')).values['head.bias']).toHaveLength(2)
     await json('evaluate', golden('classes.onnx'), golden('five-classes.npz'), '--out', join(home, 'report'))
     expect(readFileSync(join(home, 'report', 'report.html'), 'utf8')).toContain('accuracy')
+  })
+
+  it.each([
+    ['unnamed', 'ignores the output second of the ONNX file, which reads y'],
+    ['swapped', 'reads y, but its loss does not'],
+  ])('finds the %s loss of a file', (name, text) => {
+    expect(loadModel(golden(`${name}.onnx`)).model.stateDict!.lossWarning).toContain(text)
+    expect(loadModel(golden('shop.onnx')).model.stateDict!.lossWarning).toBeUndefined()
   })
 
   it('predicts without labels', async () => {

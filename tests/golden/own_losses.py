@@ -15,11 +15,11 @@ ROWS = 8
 expected = {}
 
 
-def record(name, model, inputs, labels, loss=None):
+def record(name, model, inputs, labels, loss=None, names=None):
     """Without `loss`, the model reads the labels, and returns its loss and its prediction."""
     given = inputs if loss else inputs | labels
     shapes = {key: {0: 'batch'} for key in given}
-    names = ['output'] if loss else ['loss', 'output']
+    names = names or (['output'] if loss else ['loss', 'output'])
     options = {'dynamic_shapes': shapes, 'output_names': names, 'optimize': False, 'verbose': False}
     proto = torch.onnx.export(model.eval(), (), kwargs=given, **options).model_proto
     # The metadata of the nodes has the paths of this machine.
@@ -103,6 +103,26 @@ def focal(logits, labels):
 
 
 record('focal', perceptron(3), numbers, uneven(), focal)
+
+
+class Bytes(nn.Linear):
+    def forward(self, image, age):
+        return super().forward(torch.cat([(image.float() / 255).flatten(1), age], 1))
+
+
+class Squares(nn.Linear):
+    """Returns its prediction first."""
+
+    def forward(self, input, y):
+        output = super().forward(input)
+        return output, ((output - y) ** 2).mean(1)
+
+
+pictures = {'image': torch.randint(256, (ROWS, 2, 2), dtype=torch.uint8), 'age': torch.randn(ROWS, 1)}
+record('bytes', Bytes(5, 3), pictures, uneven(), F.cross_entropy)
+for name, names in {'swapped': ['loss', 'output'], 'unnamed': ['first', 'second']}.items():
+    record(name, Squares(3, 1), numbers, {'y': torch.randn(ROWS, 1)}, names=names)
+    del expected[name]
 (folder / 'expected.json').write_text(json.dumps(expected) + '\n')
 for name, count in {'two': 2, 'five': 5}.items():
     np.savez(folder / f'{name}-classes.npz', x=np.sin(np.arange(60, dtype='float32')).reshape(20, 3), y=np.arange(20) % count)

@@ -9,6 +9,7 @@ import { warn } from '../../base/warn.ts'
 import { showLoading } from '../files/show-loading.ts'
 import type { Output } from '../terminal/output.ts'
 import type { AddCommand } from '../terminal/context.ts'
+import { listed, shownText } from '../../base/text/fault-text.ts'
 import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { pathArgument, pathOption } from '../files/declared-paths.ts'
@@ -79,9 +80,16 @@ export const addExport: AddCommand = (program, { output }) => {
       if (isForModule || (names === 'hugging-face' && !trained.origin)) for (const text of stateDictWarnings(trained.model)) warn(text)
       if (names === 'hugging-face' && trained.origin && !isForModule)
         output.note('the layers keep the names that they have in tutti, so transformers cannot load this file (name a folder instead)')
+      if (format === '.safetensors' && trained.model.stateDict?.tensors) noteForModule(trained, names, output)
       const result = { source, file: resolve(target), bytes, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)
     })
+}
+
+function noteForModule({ classes }: TrainedModel, names: TensorNaming, output: Output): void {
+  if (names === 'tutti') output.note("for PyTorch's load_state_dict, add --names hugging-face")
+  if (classes?.some((name, at) => name !== String(at)))
+    output.note(shownText(`the outputs, counted from 0, are the classes ${listed(classes)}`))
 }
 
 /** The library's error for an estimator names one of its calls, which does not help here. */

@@ -61,6 +61,7 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly isUntyped?: boolean
   /** The arrays of an archive that form a row. */
   readonly inputs?: readonly string[] | undefined
+  readonly normalize?: Dataset['normalize']
   /** Several target columns or arrays, in place of `target`. */
   readonly targets?: readonly string[] | undefined
   /** The columns that keep their exact texts. */
@@ -97,7 +98,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { image, isLegacy, fixesColumns, readBy } = settings
   const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
   const options = {
-    ...present({ target, rows, keys, inputs: settings.inputs, targets: settings.targets }),
+    ...present({ target, rows, keys, inputs: settings.inputs, targets: settings.targets, normalize: settings.normalize }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
     ...readerOptions(settings),
     ...present({ detect }),

@@ -12,7 +12,7 @@ import { hasOwnLoss } from '../../nn/forms.ts'
 import { elementCount } from '../../nn/graph/graph.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { joinedParts } from '../../nn/join-inputs.ts'
-import { arrayNamed, type ArrayShapes, inputArrays, namedInputs, requireArrays } from '../../nn/inference/match-arrays.ts'
+import { arrayNamed, type ArrayShapes, byteScaling, inputArrays, namedInputs, requireArrays } from '../../nn/inference/match-arrays.ts'
 import { prefersOwnLoss } from '../../nn/own-loss.ts'
 import type { RunSettings } from '../options/run-options.ts'
 import { parseCells } from '../terminal/parse.ts'
@@ -46,6 +46,12 @@ export async function readingFor(trained: TrainedModel, path: string, given: Set
   const takesArrays = !(table.text ?? table.image ?? table.preparation ?? table.columns) && (await findReader(path)).id === 'numpy'
   const arrays = takesArrays && !settings.isUntyped ? await arrayShapes(path) : undefined
   if (!arrays) return isOwn && joinedParts(model.graph, 'target').length === 0 ? { target: 'none', ...settings } : settings
+  return { ...(await withArrays(trained, path, arrays, settings, isOwn)), ...byteScaling(namedInputs(model)) }
+}
+
+/** @param isOwn - Whether the model computes the loss */
+async function withArrays(trained: TrainedModel, path: string, arrays: ArrayShapes, settings: Settings, isOwn: boolean): Promise<Settings> {
+  const { model, table } = trained
   const parts = namedInputs(model)
   const inputs = inputArrays(path, arrays, parts, parts.at(-1)!.end)
   const { target, ...others } = settings

@@ -67,7 +67,7 @@ export async function archiveMembers(file: FileBytes, path: string): Promise<Map
 export async function archiveArrays(
   file: FileBytes,
   path: string,
-  { labels: asked, inputs, targets }: ArrayNames,
+  { labels: asked, inputs, targets, normalize }: ArrayNames & { readonly normalize?: object },
   open: (source: string | ZipEntry) => Promise<StoredArray>,
 ): Promise<ArchiveArrays> {
   const place = { area: 'numpy', path, byte: 0 }
@@ -89,7 +89,7 @@ export async function archiveArrays(
       if (!array) throw faultAt(place, 'an array was not found', `one of ${listed([...names.keys()])}`, `'${name}'`, 'correct its name')
       arrays.push([name, array])
     }
-    return arrays.length > 0 ? joinArrays(path, arrays, areRows) : undefined
+    return arrays.length > 0 ? joinArrays(path, arrays, areRows && normalize === undefined) : undefined
   }
   const load = async (name: string): Promise<NumpyArray | undefined> => (await find(name))?.load()
   const format = names.has('indptr') || names.has('offsets') || names.has('row') ? (await load('format'))?.values[0] : undefined

@@ -19,7 +19,7 @@ import { layoutFlags } from './file-reading.ts'
 import type { NumberInputs, ValueBlock } from '../../nn/inference/answerer.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 import { arrayShapes } from '../../data/readers/numpy.ts'
-import { inputArrays } from '../../nn/inference/match-arrays.ts'
+import { byteScaling, inputArrays } from '../../nn/inference/match-arrays.ts'
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | 'headerRow' | 'dates'> {
@@ -76,7 +76,7 @@ export async function* rowBlocks(
   const isTable = 'dates' in reader.options && (reader.id !== 'numpy' || options.ignore !== undefined)
   const arrays = reader.id === 'numpy' && input.parts && !isTable && options.target === undefined ? await arrayShapes(path) : undefined
   const inputs = arrays && inputArrays(path, arrays, input.parts!, input.width)
-  const chosen = inputs ? { ...known, inputs, targets: [] } : known
+  const chosen = { ...known, ...(inputs && { inputs, targets: [] }), ...(reader.id === 'numpy' && byteScaling(input.parts ?? [])) }
   const dataset = await readFile(path, isTable ? await withTarget(path, known, input.width) : chosen, context)
   if (!inputs) requireWidth(path, dataset.features, input)
   const staysSparse = isSparse(dataset.features) && scale === undefined && shift === undefined

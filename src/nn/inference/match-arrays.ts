@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { DataError } from '../../base/errors.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
+import type { Dataset } from '../../data/dataset.ts'
 import { elementCount, formatShape } from '../graph/graph.ts'
 import { type JoinedPart, joinedInputs } from '../join-inputs.ts'
 import { inputType, type Model } from '../model.ts'
@@ -17,10 +18,16 @@ export function namedInputs(model: Model): JoinedPart[] {
   if (joined.length > 0) return joined
   let end = 0
   return Object.entries(model.inputs).map(([name, spec]) => {
-    const [start, { shape }] = [end, inputType(spec)]
+    const [start, { shape, dtype }] = [end, inputType(spec)]
     end += elementCount(shape)
-    return { name, start, end, shape }
+    return { name, start, end, shape, isInteger: dtype === 'int32' }
   })
+}
+
+/** The reader options for these inputs. A model that takes its images as integers scales them itself. */
+export function byteScaling(parts: readonly JoinedPart[]): Partial<Pick<Dataset, 'normalize'>> {
+  const images = parts.filter(({ shape }) => shape.length > 1)
+  return images.length > 0 && images.every(({ isInteger }) => isInteger) ? { normalize: { scale: 1, shift: 0 } } : {}
 }
 
 /** The array with the name of an input. The importer replaces some characters, and adds a number to the names that training uses. */

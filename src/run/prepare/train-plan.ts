@@ -117,6 +117,7 @@ export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly
   const { data, validation } = spec
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
   if (!table.origin || model.stateDict?.tensors) for (const text of stateDictWarnings(model, table.preparation !== undefined)) warn(text)
+  if (model.stateDict?.lossWarning) warn(model.stateDict.lossWarning)
   // The loss of a file may shift the labels itself.
   if (model.stateDict && (spec.loss !== 'model' || typeof given.loss === 'function')) warnOfUnshiftedLabels(model, data)
   return { spec, model, whole: whole ?? model, data, table, rows: [data, validation, data.test].filter((set) => set !== undefined) }

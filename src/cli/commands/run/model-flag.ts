@@ -14,7 +14,7 @@ export async function modelOf(text = ''): Promise<string | TrainSpec['model']> {
   if (isModelName(text)) return text
   if (!isModuleFile(text))
     throw new ConfigError(
-      `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${ownDefaults.network.name}, ${imageModel}, your own file such as ./my-model.ts, hf:NAME, or a folder with config.json${hubHint(text)}`,
+      `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${ownDefaults.network.name}, ${imageModel}, your own file such as ./my-model.ts, an .onnx file from PyTorch, hf:NAME, or a folder with config.json${hubHint(text)}`,
     )
   return (await import('../../../run/user-code/load-model.ts')).loadModelFile(text)
 }

@@ -51,7 +51,7 @@ export async function exportFolder(
   if (existsSync(dir) && !(statSync(dir).isDirectory() && readdirSync(dir).length === 0))
     throw new ConfigError(`export: ${dir} exists — expected a new or empty folder (choose another, or remove it)`)
   const from = base ?? hubName(trained)
-  const python = await pythonModel(trained, from, context)
+  const python = await pythonModel(trained, from, adapter === true, context)
   const { tensors, settings } = adapter ? adapterTensors(trained, python) : { tensors: await modelTensors(python), settings: undefined }
   const [name, revision] = from.startsWith('hf:') ? from.slice(3).split('@') : [resolve(from)]
   // sentence-transformers looks for an adapter only in a folder without config.json. So does `pipeline`, but the printed lines need the file.

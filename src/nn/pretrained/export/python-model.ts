@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ConfigError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
-import { merge } from '../../adapt.ts'
+import { mergeSome } from '../../adapt.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 import type { Model } from '../../model.ts'
 import { replaceHead, unitsLayer } from '../../replace-head.ts'
@@ -40,8 +40,8 @@ export interface PythonModel {
   readonly family: string
   readonly className: string
   readonly base: PretrainedFiles
-  /** The model with merged adapters. */
-  readonly plain: ReturnType<typeof merge>
+  /** The model with merged adapters. For peft, it has only the values of the head and the pooler. */
+  readonly plain: ReturnType<typeof mergeSome>
   /** The weight and the bias of the head, by those names. Undefined without a head. */
   readonly head: Readonly<Record<'weight' | 'bias', StoredTensor>> | undefined
   /** The name of one of tutti's parameters in the class. */
@@ -55,7 +55,12 @@ export const cannotExport = (what: string, expected: string, got: string, fix = 
  * @param from - The pretrained model that `trained` began as, which has the settings and the tokenizer
  * @throws {ConfigError} if Python would compute anything else
  */
-export async function pythonModel(trained: TrainedModel, from: string, options: PretrainedOptions): Promise<PythonModel> {
+export async function pythonModel(
+  trained: TrainedModel,
+  from: string,
+  isForPeft: boolean,
+  options: PretrainedOptions,
+): Promise<PythonModel> {
   const { text, image } = trained.table
   if (text?.isUncached) {
     const fix = 'export its weights with -o FILE.safetensors --names hugging-face, and use load_state_dict'
@@ -70,7 +75,7 @@ export async function pythonModel(trained: TrainedModel, from: string, options: 
   if (!isDeepStrictEqual({ ...base.table.text, ...tokenizerSettings(text) }, base.table.text ?? {}))
     throw cannotExport(`${from} has another tokenizer`, 'that of training', 'other settings', 'name the right model with --base')
 
-  const plain = merge(trained)
+  const plain = mergeSome(trained, (name) => !isForPeft || /^(head|pooler)\./.test(name))
   const outputs = plain.model.parameters.find(({ name }) => name === 'head.weight')?.shape[0]
   const facts = { padding: text?.padding, isPretrained: true }
   const expected = [base.model, ...(outputs === undefined ? [] : [replaceHead(base, outputs, 1, facts).model])]

@@ -1,4 +1,5 @@
 /** The tensors of a fine-tuned model in the layouts of transformers and of peft. */
+import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { concatenate } from '../../../base/memory/concatenate.ts'
 import { adapterScale, hasAdapters, isOfHead } from '../../adapt.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
@@ -104,7 +105,7 @@ export function adapterTensors(trained: TrainedModel, python: PythonModel): { re
 }
 
 function areEqual(a: Float32Array, b: Float32Array): boolean {
-  const isSame = a.every((value, at) => value === b[at])
+  const isSame = Buffer.compare(bytesOf(a), bytesOf(b)) === 0 || a.every((value, at) => value === b[at])
   for (const values of [a, b]) release(values)
   return isSame
 }
