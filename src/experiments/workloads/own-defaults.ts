@@ -64,7 +64,7 @@ export const ownDefaults = {
     /** The model is long enough for this share of the texts, up to `mostTokens`. */
     wholeShare: 0.998,
     mostTokens: 256,
-    learningRate: 0.002,
+    learningRate: 0.001,
     warmupSteps: 150,
     batchRows: 32,
     steps: 1500,
