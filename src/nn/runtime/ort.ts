@@ -44,6 +44,8 @@ function shareArena(ort: OrtLibrary): void {
 
 /** Options of {@link OrtSession.create}. */
 export interface OrtSessionOptions {
+  /** Runs the graph as it is, without ONNX Runtime's rewrites. */
+  readonly asWritten?: boolean
   readonly intraOpThreads: number
   readonly arena: ArenaKind
   /** The tensors that the model declares as external data, by name. The session copies them. */
@@ -77,7 +79,7 @@ export class OrtSession {
   }
 
   /** @throws {BackendError} BACKEND if ONNX Runtime rejects the model */
-  static create(model: Uint8Array, { intraOpThreads, arena: wanted, external = new Map() }: OrtSessionOptions): OrtSession {
+  static create(model: Uint8Array, { intraOpThreads, arena: wanted, external = new Map(), asWritten }: OrtSessionOptions): OrtSession {
     const ort = ortLibrary()
     // A session would crash if it read the list of shared pools while another thread changed it.
     const arena = wanted === 'shared' && !onceAProcess(() => shareArena(ort)) ? 'own' : wanted
@@ -86,7 +88,7 @@ export class OrtSession {
     try {
       const set = (entry: Entry, ...args: unknown[]): void => check(ort, ort.call(entry, options, ...args))
       set('setSessionLogSeverityLevel', fatalOnly)
-      set('setSessionGraphOptimizationLevel', allOptimizations)
+      set('setSessionGraphOptimizationLevel', asWritten ? 0 : allOptimizations)
       set('setIntraOpNumThreads', intraOpThreads)
       set('setInterOpNumThreads', 1)
       // Threads that spin while they wait would take the cores of other workers.

@@ -121,7 +121,9 @@ export class Decoder implements Disposable {
       inputs.set(input, tensor)
       outputs.set(output, tensor)
     }
-    this.#sessions[phase] ??= OrtSession.create(onnx.finish(phase), { intraOpThreads: this.#options.intraOpThreads, arena: 'own' })
+    const { intraOpThreads } = this.#options
+    // ONNX Runtime's rewrites make the products of a wide step slower.
+    this.#sessions[phase] ??= OrtSession.create(onnx.finish(phase), { intraOpThreads, arena: 'own', asWritten: phase === 'wideStep' })
     return this.#sessions[phase].bind(inputs, outputs)
   }
 }
