@@ -41,7 +41,8 @@ function activationGradient<O extends `${ActivationOp}Gradient`>(name: Activatio
     supports: hasElements,
     emit({ node, record, resources }) {
       const [known, upstream] = inputsOf(node)
-      const data = commonOrder(record, [known, upstream])
+      // The gradient goes on to the layers that produced this layout, such as the plain one of a group norm.
+      const data = takes === 'src' ? record.orderOf(known) : commonOrder(record, [known, upstream])
       const alpha = alphaOf(name)
       const hint = resources.primitive({ kind: 'eltwise', activation: name, alpha, beta: 0, data }).operation
       const primitive = resources.primitive({ kind: 'eltwise-gradient', activation: name, alpha, data, hint })
