@@ -50,7 +50,7 @@ async function* stepRows(each: ImportedCase, file: string, context: BenchContext
         torch,
       )
       await using ours = await prepareStep({ ...each, model: () => model }, { driver: 'auto', intraOpThreads, values })
-      const result = await compareWith(torch, ours, { ours: 1, peer: 1, rounds: context.rounds ?? (context.quick ? 3 : 5) })
+      const result = await compareWith(torch, ours, { ours: 1, peer: 1, rounds: context.rounds ?? (context.quick ? 3 : 9) })
       yield { case: title, unit: 'ms/step', peerName: 'PyTorch', ...result }
     } finally {
       await torch.close()

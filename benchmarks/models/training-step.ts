@@ -64,11 +64,11 @@ export async function prepareStep(each: ModelCase, options: StepOptions): Promis
   const [parameters, gradients] = [flat('parameters'), flat('gradients')]
   const state = makeSlots(optimizer, flat)
   const views = viewsByName(layout, parameters)
-  initialise(model.parameters, 1, views)
-  for (const [name, given] of Object.entries(options.values ?? {})) views[name]!.set(given)
+  if (options.values) for (const [name, view] of Object.entries(views)) view.set(options.values[name]!)
+  else initialise(model.parameters, 1, views)
   const loss = new Float32Array(1)
   const arrays: Record<string, NumericArray> = { loss }
-  for (const [name, view] of Object.entries(views)) arrays[`param:${name}`] = view
+  for (const [name, view] of Object.entries({ ...options.values, ...views })) arrays[`param:${name}`] = view as NumericArray
   for (const [name, view] of Object.entries(viewsByName(layout, gradients))) arrays[`gradient:${name}`] = view
   graph.inputs.forEach(({ name, shape, dtype }, i) => {
     if (arrays[name] !== undefined) return
