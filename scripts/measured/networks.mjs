@@ -42,6 +42,14 @@ export function otherModels() {
   return [source.caption, groupComparison(groups, source)]
 }
 
+export function importedModels() {
+  const rows = [
+    ...results.modelsImported,
+    ...results.modelsImportedOnAvx2.map((row) => ({ ...row, case: `oneDNN with AVX2: ${row.case}` })),
+  ]
+  return [sourceOf(rows).caption, threadComparison(rows, { label: (row) => titleOf(row).replace('imported ', '') })]
+}
+
 export function precision() {
   const steps = select(results.precision, /^a step of (mlp-4x1024|transformer|resnet-20|lenet-5|mlp-4-64)/)
   const scores = select(results.precision, /\d steps/)
@@ -70,6 +78,19 @@ export function pretrained() {
     table(['Against PyTorch', 'Step, s CPU', 'Ratio', 'Memory, MiB', 'Ratio'], steps),
     comparison(select(rows, /; (transformers|all parameters)$/), { label, source }),
   ]
+}
+
+export function languageModel() {
+  return [sourceOf(results.languageModel).caption, comparison(results.languageModel)]
+}
+
+export function translation() {
+  return [sourceOf(results.translation).caption, comparison(results.translation)]
+}
+
+export function splitModel() {
+  const lines = results.splitModel.map((row) => [row.case.replace('split transformer, ', ''), number(row.ours), row.note])
+  return [sourceOf(results.splitModel).caption, table(['Case', 'Peak memory, MiB', 'Note'], lines)]
 }
 
 export function accuracy() {
