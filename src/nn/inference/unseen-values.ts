@@ -1,9 +1,9 @@
-/** If nobody has read the `values` of a loaded model, they cannot have changed. So copies of them stay valid without a comparison. */
+/** Until a caller reads the `values` of a loaded model, they cannot have changed. So copies of them stay valid without a comparison. */
 import type { Weighted } from '../replace-head.ts'
 
 const unseen = new WeakMap<Weighted, Weighted['values']>()
 
-/** Starts to watch a model whose values nobody else has. */
+/** Starts to watch a model whose values no other code has. */
 export function watchValues<Loaded extends Weighted>(loaded: Loaded): Loaded {
   let { values } = loaded
   unseen.set(loaded, values)

@@ -1,4 +1,4 @@
-/** What the outputs of a file read, and which of them look like a loss. */
+/** The nodes and inputs that each output of a file reads. They show which output is a loss. */
 import type { FileGraph, FileNode } from './proto.ts'
 
 /** The nodes that an output depends on, in order. */

@@ -41,7 +41,7 @@ function activationGradient<O extends `${ActivationOp}Gradient`>(name: Activatio
     supports: hasElements,
     emit({ node, record, resources }) {
       const [known, upstream] = inputsOf(node)
-      // The gradient goes on to the layers that produced this layout, such as the plain one of a group norm.
+      // The gradient continues to the layers that produced this layout, such as the plain one of a group norm.
       const data = takes === 'src' ? record.orderOf(known) : commonOrder(record, [known, upstream])
       const alpha = alphaOf(name)
       const hint = resources.primitive({ kind: 'eltwise', activation: name, alpha, beta: 0, data }).operation
