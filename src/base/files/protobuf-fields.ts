@@ -32,7 +32,7 @@ export function splitFields(
     if (wireType === 0) varint()
     const length = wireType === 2 ? varint() : wireType === 1 ? 8 : wireType === 5 ? 4 : 0
     at += length
-    if (at > end) throw new RangeError('a field does not end')
+    if (at > end) throw new RangeError('the message ends within a field')
     if (number !== field || wireType !== 2) continue
     chosen.push([at - length, at])
     if (head > kept) others.push([kept, head])
