@@ -81,7 +81,7 @@ export function pretrained() {
 }
 
 export function languageModel() {
-  return [sourceOf(results.languageModel).caption, comparison(results.languageModel)]
+  return [sourceOf(results.languageModel).caption, comparison(results.languageModel, { more: { Note: (row) => row.note ?? '' } })]
 }
 
 export function translation() {

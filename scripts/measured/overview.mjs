@@ -25,8 +25,8 @@ export function summary() {
     ],
     [
       '[Fine-tuning](#pretrained-models-pretrained), against PyTorch',
-      `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}; loading: ${range(select(pretrained, /^loading/))}`,
-      losses(select(pretrained, /; s.*; (PyTorch|transformers)$/)),
+      `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}; steps and generation of SmolLM2: ${range(select(results.languageModel, /; (s|s CPU|tokens\/s);/))}`,
+      `loading RoBERTa: ${lowest(select(pretrained, /^loading RoBERTa/))}`,
     ],
     [
       '[Two workers](#two-workers-scaling-busy), against one',

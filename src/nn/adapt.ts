@@ -9,7 +9,7 @@ import { GraphBuilder, type Value } from './graph/builder.ts'
 import { elementCount, type Graph, type Node, type NodeOf, parameterPrefix } from './graph/graph.ts'
 import { prune } from './graph/prune.ts'
 import { type Kind, kinds, required, requireOptions } from '../base/option-checks.ts'
-import { byFormerName, matcherOf } from './freeze.ts'
+import { byFormerName, matcherOf, warnOfFormerMatches } from './freeze.ts'
 import { initialise } from './initialise.ts'
 import { type InputShapes, Model } from './model.ts'
 import { noteChange } from './older-import.ts'
@@ -173,8 +173,12 @@ function chosen(model: Model, targets: readonly Target[], layers: AdaptOptions['
   const matches = [layers].flat().flatMap((pattern) => {
     const matching = (each: string): Target[] => targets.filter(({ layer, weight }) => [layer, weight.name].some(matcherOf(each)))
     const found = matching(pattern)
-    if (found.length > 0) return found
     const renamed = byFormerName(model, (name) => [name, name.replace(/\.weight$/, '')].some(matcherOf(pattern)))?.flatMap(matching)
+    if (found.length > 0) {
+      const missed = renamed?.filter((target) => !found.includes(target)).map(({ weight }) => weight.name)
+      warnOfFormerMatches('adapt', pattern, missed)
+      return found
+    }
     if (renamed?.length) return renamed
     const names = [...targets.slice(0, 8).map(({ layer }) => layer), ...(targets.length > 8 ? ['…'] : [])]
     const near = [`*.${pattern}`, `${pattern}.*`].find((each) => matching(each).length > 0)

@@ -1,9 +1,11 @@
 import { ConfigError } from '../base/errors.ts'
 import { parameterPrefix } from './graph/graph.ts'
 import { type Kind, requireKind } from '../base/option-checks.ts'
+import { warn } from '../base/warn.ts'
 import { type InputShapes, Model } from './model.ts'
 import { noteChange } from './older-import.ts'
 import type { Weighted } from './replace-head.ts'
+import { someOf } from './state-dict.ts'
 
 /**
  * Returns a copy of the model in which training does not change the matching parameters. A batch norm with frozen running statistics uses
@@ -16,8 +18,15 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
   requireKind('freeze', 'pattern', patternKind, patterns)
   const fits = patterns.map((each) => {
     const fit = matcherOf(each)
-    if (model.parameters.some(({ name }) => fit(name))) return fit
     const renamed = byFormerName(model, fit)
+    if (model.parameters.some(({ name }) => fit(name))) {
+      warnOfFormerMatches(
+        'freeze',
+        each,
+        renamed?.filter((name) => !fit(name)),
+      )
+      return fit
+    }
     if (renamed) return (name: string) => renamed.includes(name)
     const names = model.parameters.map(({ name }) => name)
     const beginning = names.some((name) => name.startsWith(`${each}.`))
@@ -38,6 +47,12 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
 }
 
 const freezeWeighted = ({ model, values }: Weighted, patterns: readonly string[]): Weighted => ({ model: freeze(model, patterns), values })
+
+/** Today's names take precedence, so an old pattern may match less than it did. */
+export function warnOfFormerMatches(who: string, pattern: string, missed: readonly string[] = []): void {
+  if (missed.length > 0)
+    warn(`${who}: in tutti 0.4, ${pattern} also matched ${someOf([...new Set(missed)])} (add these names if you mean them)`)
+}
 
 /** The parameters whose names in tutti 0.4 match. Undefined if no such name does. */
 export function byFormerName({ stateDict }: Model, matches: (name: string) => boolean): string[] | undefined {

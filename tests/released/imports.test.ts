@@ -58,6 +58,9 @@ it('accepts the former names in patterns, also after saving', () => {
   expect(trained(model.freeze(Object.keys(answers['adapted']).filter((name) => !name.includes('adapter'))))).toEqual([])
   expect(trained(model.adapt({ rank: 2, layers: 'linear_1' }))).toEqual(['second.adapter.up', 'second.adapter.down'])
   expect(() => model.freeze('linear_7.weight')).toThrow('unknown parameter')
+  using warnings = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
+  model.freeze('l*')
+  expect(warnings.mock.calls.join()).toContain('l* also matched first.weight')
 })
 
 it('says how to train a file that the release could only run', async () => {

@@ -2,6 +2,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { upTo } from '../../base/up-to.ts'
+import { warn } from '../../base/warn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { ignoredTarget } from '../../data/rows/unlabelled.ts'
@@ -58,6 +59,10 @@ function withModelsLoss(spec: TrainSpec): TrainSpec {
   if (typeof model === 'function') return spec
   const loss = spec.loss ?? defaultLoss(model, data)
   const outputs = Number(rowsOfLogits(outputNamed(bare(model).graph, 'output').shape).at(-1))
+  if (loss !== 'model' && bare(model).graph.outputs.some(({ name }) => name === 'prediction'))
+    warn(
+      "the first output of the ONNX file is its loss, and training fits that to the targets (use the loss 'model', or return the prediction first)",
+    )
   const hasIgnored = data.classes?.includes(String(ignoredTarget)) && data.classes.every((name) => Number(name) < outputs)
   const hasNames = model instanceof TrainedModel && model.classes !== undefined
   const needsNumbers = !hasNames && (loss === 'model' || (hasIgnored && loss !== 'binary-cross-entropy'))
