@@ -1,5 +1,6 @@
 /** The primitives of the protocols in this folder, all from `node:crypto`: SHA-256, X25519, AES-GCM, and AES in counter mode. */
 import * as crypto from 'node:crypto'
+import { pieceBytes, piecesOf } from '../../base/memory/mapped.ts'
 
 /** The length of hashes, seeds and keys, in bytes. */
 export const keyBytes = 32
@@ -13,7 +14,10 @@ const basePoint = Uint8Array.from({ length: keyBytes }, (_, at) => (at === 0 ? 9
 /** SHA-256 of the parts. Each is preceded by its length, so that different lists never have the same bytes. */
 export function hashOf(...parts: readonly (Uint8Array | string)[]): Uint8Array {
   const hash = crypto.createHash('sha256')
-  for (const part of parts) hash.update(`${part.length}:`).update(part)
+  for (const part of parts) {
+    hash.update(`${part.length}:`)
+    for (const piece of typeof part === 'string' ? [part] : piecesOf(part, pieceBytes)) hash.update(piece)
+  }
   return hash.digest()
 }
 

@@ -1,9 +1,9 @@
+import { createHash } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { mappings } from '../../base/memory/mapped.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { mlp } from '../../nn/models/mlp.ts'
-import { digestOf } from '../link/identity.ts'
 import { pretrainedHash } from './pretrained.ts'
 
 it('hashes mapped weights from their file, with the result that older checkpoints have', () => {
@@ -15,5 +15,6 @@ it('hashes mapped weights from their file, with the result that older checkpoint
   const mapped = new Float32Array(bytes.length / 4)
   const file = { read: (into: Uint8Array, at: number) => into.set(bytes.subarray(at, at + into.length)) }
   mappings.set(mapped.buffer, { owner: { file, keep: (kept) => kept }, at: 0, release() {} })
-  expect(pretrainedHash(model, { values: { [name]: mapped }, table: {} })).toBe(digestOf('{}', name, bytes))
+  const expected = createHash('sha256').update(`2:{}${name.length}:${name}${bytes.length}:`).update(bytes).digest('base64url')
+  expect(pretrainedHash(model, { values: { [name]: mapped }, table: {} })).toBe(expected)
 })

@@ -1,5 +1,4 @@
 /** Pretrained models are large, so a request only names one. Each site has its own copy, which must have the same hash. */
-import { createHash } from 'node:crypto'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
@@ -7,7 +6,7 @@ import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Model } from '../../nn/model.ts'
 import { paddedRows, textOrder, tokenizerSettings, tokensOf } from '../../nn/pretrained/text-rows.ts'
 import { predictsTokens, stepsOf } from '../../nn/shorten.ts'
-import { pieceBytes, piecesOf } from '../../base/memory/mapped.ts'
+import { digestOf } from '../link/identity.ts'
 import { generates } from '../../nn/inference/generation/generates.ts'
 import { chatOf } from '../../nn/pretrained/chat/chat-template.ts'
 import type { Network } from './training.ts'
@@ -18,13 +17,7 @@ export function pretrainedHash(model: Model, source: Pick<TrainedModel, 'values'
   const { chat } = source.table.text ?? {}
   const text = { ...tokenizerSettings(source.table.text), ...(predictsTokens(model) && !chat?.isPlain && { chat }) }
   const parts = [JSON.stringify(text), ...frozen.flatMap(({ name }) => [name, bytesOf(source.values[name] ?? new Float32Array(0))])]
-  // The result is that of `digestOf`, which would load all mapped weights into memory.
-  const hash = createHash('sha256')
-  for (const part of parts) {
-    hash.update(`${part.length}:`)
-    for (const piece of typeof part === 'string' ? [part] : piecesOf(part, pieceBytes)) hash.update(piece)
-  }
-  return hash.digest('base64url')
+  return digestOf(...parts)
 }
 
 type Template = Pick<NonNullable<Network['pretrained']>, 'template'>
