@@ -1,4 +1,7 @@
-/** Imports small ONNX files. Each must either be rejected, or give the same outputs as ONNX Runtime gives for the original file. */
+/**
+ * Imports small ONNX files. Each must either be rejected, or give the same outputs as ONNX Runtime gives for the original file.
+ * This file is long because it is one list of cases for that rule.
+ */
 import * as ort from 'onnxruntime-node'
 import { expect, test } from 'vitest'
 import { type File, type FileNode, file } from '../../../tests/onnx-file.ts'
