@@ -7,6 +7,7 @@ import gossip from '../../examples/my-roles.ts'
 import { data, fit as run, type FitSpec, nn, optim, type RunEvent, train } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import letters, { lettersOf } from './letters-system.ts'
+import collectives from './collectives-system.ts'
 import counting from './counting-system.ts'
 import { waveform } from '../systems/small-run.ts'
 import sums from './sums-system.ts'
@@ -32,6 +33,11 @@ describe.each(fabrics)('on %s', slowExcept(0), (fabric) => {
   it.each([2, 3])('all messages of %i workers arrive intact while they sum', async (workers) => {
     const { totals } = await learn({ system: letters, data: nothing, maxSteps: 1, fabric, workers })
     expect(totals).toEqual([lettersOf(workers), 0, 0])
+  })
+
+  it.each([false, true])('collectives take empty, unequal and large blocks (reproducible: %s)', async (reproducible) => {
+    const { checked } = await learn({ system: collectives, data: nothing, maxSteps: 1, fabric, workers: 3, reproducible })
+    expect(checked).toEqual([3])
   })
 
   it('reproducible sums are those of the ring', async () => {

@@ -114,14 +114,25 @@ export interface Messages {
 /** The released name of {@link Messages}. */
 export type Letters = Messages
 
-/** Collectives. All workers must make the same calls in the same order. */
+/** Collectives. All workers must make the same calls in the same order. Between sites, only those that sum are allowed. */
 export interface Sums {
   /** Sums over all workers, in place. */
   sum(values: NumericArray): Task
   /** Sums one number over all workers. */
   sumOf(value: number): Task<number>
-  /** Reduce-scatter: `values` has one block per worker, and each worker receives the sum of its block in `into`. It overwrites `values`. */
-  sumBlocks(values: NumericArray, into: NumericArray): Task
+  /** Sums in place on the worker `root` (default: 0). It may overwrite the values of the others. */
+  sumTo(values: NumericArray, root?: number): Task
+  /**
+   * Reduce-scatter: `values` has one block per worker, and each worker receives the sum of its block in `into`. It overwrites `values`.
+   * @param lengths - The elements in each block, the same on all workers; 0 is allowed (default: as `blockRange` divides them)
+   */
+  sumBlocks(values: NumericArray, into: NumericArray, lengths?: readonly number[]): Task
+  /** All-gather in place: each worker has filled its own block of `values`, and receives the others. `lengths` is as in `sumBlocks`. */
+  gatherBlocks(values: NumericArray, lengths?: readonly number[]): Task
+  /** Copies the values of the worker `root` (default: 0) to all others. */
+  broadcast(values: NumericArray, root?: number): Task
+  /** Replaces each value with its minimum over all workers. No value may be NaN. */
+  min(values: NumericArray): Task
   /** For two workers: exchanges `length` bytes, which both must agree on. The arrays may be shorter. */
   swap(sent: Uint8Array, received: Uint8Array, length: number): Task
   /** Returns the bytes of all workers, by rank. Their lengths may differ. */

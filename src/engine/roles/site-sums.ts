@@ -1,4 +1,8 @@
-import type { Operation } from '../../fabric/communicator.ts'
+import { blockRange } from '../../base/block-range.ts'
+import { sumOf } from '../../base/sums.ts'
+import { validateLengths } from '../../fabric/core/operation.ts'
+import { blockOf } from '../../fabric/collectives/blocks.ts'
+import type { BlockLengths, Operation } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { NumericArray, U8 } from '../../base/memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
@@ -20,33 +24,96 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
   const together = (operation: Operation, phase: string): Task =>
     clock.collective(phase, () => comm.start(operation, { waitsAtOnce: true, phase }))
 
-  function* sum(values: NumericArray): Task {
+  /** Only all-reduce has a fixed order of additions, and masks for sites. Integers need no order, because their sums are exact. */
+  const needsAllReduce = (values: NumericArray): boolean =>
+    job.rows.owners !== undefined || (reproducible && (values instanceof Float32Array || values instanceof Float64Array))
+
+  /** Runs an operation in place, on one part of `values` after the other. */
+  function* inParts(values: NumericArray, phase: string, operationOn: (data: NumericArray) => Operation): Task {
     if (worldSize === 1) return
     const size = stagingBytes / values.BYTES_PER_ELEMENT
     for (let start = 0; start < values.length; start += size) {
       const part = values.subarray(start, start + size)
       const data = stagedAs(staging, values, part.length)
       data.set(part as never)
-      yield* together({ kind: 'allReduce', data, op: 'sum', algorithm }, 'sum')
+      yield* together(operationOn(data), phase)
       part.set(data as never)
     }
   }
 
+  const summing = (data: NumericArray): Operation => ({ kind: 'allReduce', data, op: 'sum', algorithm })
+  const sum = (values: NumericArray): Task => inParts(values, 'sum', summing)
+
+  function* gatherBlocks(values: NumericArray, lengths?: BlockLengths): Task {
+    if (lengths) validateLengths('gatherBlocks', lengths, values.length, worldSize)
+    if (worldSize === 1) return
+    // Each round takes a part of every block, so that all workers send at the same time. Each part may be rounded up by one element.
+    const rounds = Math.ceil(values.length / (stagingBytes / values.BYTES_PER_ELEMENT - worldSize))
+    if (rounds === 1) return yield* gatherAtOnce(values, lengths)
+    for (let round = 0; round < rounds; round++) {
+      const parts = Array.from({ length: worldSize }, (_, each) => {
+        const block = blockIn(values, each, lengths)
+        const { start, end } = blockRange(block.length, rounds, round)
+        return block.subarray(start, end)
+      })
+      yield* gatherParts(parts)
+    }
+  }
+
+  function* gatherAtOnce(values: NumericArray, lengths?: BlockLengths): Task {
+    const into = stagedAs(staging, values, values.length)
+    const data = blockIn(into, rank, lengths)
+    data.set(blockIn(values, rank, lengths) as never)
+    yield* together({ kind: 'allGather', data, into, ...keptLengths(lengths) }, 'gather')
+    values.set(into as never)
+  }
+
+  /** @param parts - By rank */
+  function* gatherParts(parts: readonly NumericArray[]): Task {
+    const own = parts[rank] as NumericArray
+    const lengths = parts.map((part) => part.length)
+    const into = stagedAs(staging, own, sumOf(lengths))
+    const data = blockIn(into, rank, lengths)
+    data.set(own as never)
+    yield* together({ kind: 'allGather', data, into, lengths }, 'gather')
+    for (const [each, part] of parts.entries()) if (each !== rank) part.set(blockIn(into, each, lengths) as never)
+  }
+
+  /** The communicator caches its counts by the identity of the lengths, so it gets a copy that the role cannot change. */
+  let kept: { readonly lengths: BlockLengths } | undefined
+  function keptLengths(lengths?: BlockLengths): typeof kept {
+    if (lengths === undefined) return undefined
+    if (!kept?.lengths.every((length, each) => length === lengths[each])) kept = { lengths: [...lengths] }
+    return kept
+  }
+
+  function blockIn(values: NumericArray, owner: number, lengths?: BlockLengths): NumericArray {
+    const { start, end } = blockOf(values.length, worldSize, owner, lengths)
+    return values.subarray(start, end)
+  }
+
   return {
     sum,
+    gatherBlocks,
+    sumTo: (values, root = 0) =>
+      needsAllReduce(values) ? sum(values) : inParts(values, 'sum', (data) => ({ kind: 'reduce', data, op: 'sum', root })),
+    broadcast: (values, root = 0) => inParts(values, 'broadcast', (data) => ({ kind: 'broadcast', data, root })),
+    min: (values) => inParts(values, 'min', (data) => ({ kind: 'allReduce', data, op: 'min' })),
     *sumOf(value): Task<number> {
       const total = Float64Array.of(value)
       yield* sum(total)
       return total[0] as number
     },
-    *sumBlocks(data, into): Task {
-      // Only all-reduce has a fixed order of additions. Integers need none, because their sums are exact.
-      if (reproducible && (data instanceof Float32Array || data instanceof Float64Array)) {
+    *sumBlocks(data, into, lengths): Task {
+      if (lengths) validateLengths('sumBlocks', lengths, data.length, worldSize)
+      if (data.length === 0) return
+      if (needsAllReduce(data)) {
         yield* sum(data)
-        into.set(data.subarray(rank * into.length, (rank + 1) * into.length) as never)
+        into.set(blockIn(data, rank, lengths) as never)
         return
       }
-      const reduce = (data: NumericArray, into: NumericArray): Task => together({ kind: 'reduceScatter', data, into, op: 'sum' }, 'sum')
+      const reduce = (data: NumericArray, into: NumericArray): Task =>
+        together({ kind: 'reduceScatter', data, into, op: 'sum', ...keptLengths(lengths) }, 'sum')
       if (data.byteLength + into.byteLength > stagingBytes) return yield* reduce(data, into)
       const staged = stagedAs(staging, data, data.length)
       const block = stagedAs(staging.subarray(data.byteLength), into, into.length)
@@ -67,14 +134,13 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
       }
     },
     *gather(bytes): Task<readonly U8[]> {
-      const lengths = new Int32Array(worldSize)
-      yield* together({ kind: 'allGather', data: Int32Array.of(bytes.length), into: lengths }, 'gather')
-      const longest = Math.max(...lengths)
-      const own = new Uint8Array(longest)
-      own.set(bytes)
-      const all = new Uint8Array(longest * worldSize)
-      yield* together({ kind: 'allGather', data: own, into: all }, 'gather')
-      return Array.from(lengths, (length, each) => all.slice(each * longest, each * longest + length))
+      const counts = new Int32Array(worldSize).fill(bytes.length)
+      yield* gatherBlocks(counts)
+      const lengths = Array.from(counts)
+      const all = new Uint8Array(sumOf(lengths))
+      blockIn(all, rank, lengths).set(bytes)
+      yield* gatherBlocks(all, lengths)
+      return lengths.map((_, each) => blockIn(all, each, lengths).slice() as U8)
     },
   }
 }

@@ -75,7 +75,8 @@ function validateBlock(kind: string, block: NumericArray, whole: NumericArray, r
   }
 }
 
-function validateLengths(kind: string, lengths: BlockLengths, length: number, size: number): void {
+/** Rejects block lengths that do not divide `length` elements among `size` ranks. */
+export function validateLengths(kind: string, lengths: BlockLengths, length: number, size: number): void {
   const sum = lengths.reduce((total, each) => total + (Number.isInteger(each) && each >= 0 ? each : Number.NaN), 0)
   if (lengths.length === size && sum === length) return
   throw new ShapeError(
