@@ -138,7 +138,7 @@ class SampledCommunicator implements Pick<Communicator, 'rank' | 'size' | 'start
     const { rank, group, traffic, links } = this.#member
     const { world, ports } = group
     traffic.link(rank, rank, phase).bytes += loadOf(operation, this.size).bytes
-    traffic.phase(phase).algorithm = plannedTraffic(operation, 0, 1, []).algorithm
+    traffic.phase(phase).algorithm = plannedTraffic(operation, 0, this.size, []).algorithm
     yield this.#inner.start({ kind: 'barrier' })
     world.advance(ports.share([rank], collectiveSeconds(operation, this.size, links), world.now) - world.now)
   }

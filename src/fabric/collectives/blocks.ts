@@ -8,6 +8,14 @@ export function blockOf(length: number, size: number, rank: number, lengths?: Bl
   return { start, end: start + (lengths[rank] as number) }
 }
 
+/** The start of every block, and then the end of the last. */
+export function edgesOf(length: number, size: number, lengths?: BlockLengths): number[] {
+  const edges = [0]
+  for (let rank = 0; rank < size; rank++)
+    edges.push(lengths ? (edges[rank] as number) + (lengths[rank] as number) : blockRange(length, size, rank).end)
+  return edges
+}
+
 /** Slices begin at multiples of this many elements, so that no two ranks write the same cache line. */
 const sliceStep = 16
 

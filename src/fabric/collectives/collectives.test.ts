@@ -145,10 +145,16 @@ describe('the other collectives', () => {
         const fold = { sum: (a: number, b: number) => a + b, max: Math.max, min: Math.min }[op]
         const wanted = Float64Array.from({ length }, (_, i) => lengths.map((_, rank) => value(rank, i)).reduce((a, b) => fold(a, b)))
         for (const each of results) expect(each).toEqual(wanted)
-        for (const [rank, counters] of traffic.entries()) {
-          const bytes = counters.links.reduce((sum, link) => sum + link.bytes, 0)
-          const kept = (lengths[rank] as number) + (lengths[(rank + 1) % size] as number)
-          expect(bytes).toBe(size === 1 ? 0 : 8 * (2 * length - kept))
+        const sent = traffic.map(({ links }) => links.reduce((sum, link) => sum + link.bytes, 0))
+        expect(sent.reduce((sum, bytes) => sum + bytes)).toBe(8 * 2 * length * (size - 1))
+        for (const [rank, bytes] of sent.entries()) {
+          const blocks = { data: wanted, into: wanted, lengths }
+          const both: CollectiveOperation[] = [
+            { kind: 'reduceScatter', op, ...blocks },
+            { kind: 'allGather', ...blocks },
+          ]
+          const planned = both.flatMap((each) => plannedTraffic(each, rank, size, []).sends)
+          expect(bytes).toBe(planned.reduce((sum, send) => sum + send.bytes, 0))
         }
       }),
       { numRuns: 60 },

@@ -8,18 +8,24 @@
  *                   tree                  2⌈log₂ p⌉            up to n + n⌈log₂ p⌉ (rank 0: n⌈log₂ p⌉)
  *                   hierarchical          2(g−1) + 2(q−1)      2n(g−1)/g + 2(n/g)(q−1)/q
  *   reduceScatter,
- *   allGather       ring                  p−1                  n(p−1)/p (unequal blocks: n − one block)
+ *   allGather       halving, doubling     ⌈log₂ p⌉             n(p−1)/p (a ring up to p = 3)
  *   broadcast       binomial              ⌈log₂ p⌉             n × children
  *   reduce          binomial              ⌈log₂ p⌉             n (root: 0)
+ *   both, if large  in blocks             2⌈log₂ p⌉            up to 2n(p−1)/p
  *   gather, scatter linear                1                    own block (scatter: the root all others')
- *   allToAll        pairwise              p−1                  n(p−1)/p
+ *                   tree, from p = 8      ⌈log₂ p⌉             the blocks of a subtree
+ *   allToAll        pairwise              1                    n(p−1)/p
+ *                   Bruck, if small       ⌈log₂ p⌉             about n⌈log₂ p⌉/2
  *   barrier         dissemination         ⌈log₂ p⌉             0
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { BlockLengths } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'
+import { bruckRounds, usesBruck } from './all-to-all.ts'
 import { blockOf } from './blocks.ts'
+import { type Branch, familyOf, gathersInTree } from './gather-scatter.ts'
 import { atPlace, groupByHost } from './hierarchical.ts'
+import { isRouted, routeOf, wholeOf } from './route.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The traffic of one rank in one collective. */
@@ -32,8 +38,18 @@ export interface PlannedTraffic {
 
 /** Computes the traffic of one rank from the formula. Leaves out ranks that it sends nothing to. */
 export function plannedTraffic(operation: CollectiveOperation, rank: number, size: number, hostOf: readonly number[]): PlannedTraffic {
-  const planned = formula(operation, rank, size, hostOf)
+  const planned = plannedRoute(operation, rank, size, hostOf) ?? formula(operation, rank, size, hostOf)
   return { ...planned, sends: planned.sends.filter((send) => send.messages > 0) }
+}
+
+function plannedRoute(operation: CollectiveOperation, rank: number, size: number, hostOf: readonly number[]): PlannedTraffic | undefined {
+  if (!isRouted(operation)) return undefined
+  const route = routeOf(operation, rank, size, hostOf)
+  if (route === undefined) return undefined
+  const width = wholeOf(operation).BYTES_PER_ELEMENT
+  const moves = route.rounds.flatMap((round) => round.sends)
+  const sends = moves.map(({ peer, start, end }) => ({ to: peer, bytes: width * (end - start), messages: 1 }))
+  return { algorithm: route.algorithm, rounds: route.depth, sends }
 }
 
 function formula(operation: CollectiveOperation, rank: number, size: number, hostOf: readonly number[]): PlannedTraffic {
@@ -59,26 +75,33 @@ function formula(operation: CollectiveOperation, rank: number, size: number, hos
       return { algorithm: 'ring', rounds: size - 1, sends: [{ to: right, bytes, messages: size - 1 }] }
     }
     case 'gather':
-      return {
-        algorithm: 'linear',
-        rounds: size > 1 ? 1 : 0,
-        sends: rank === operation.root ? [] : [{ to: operation.root, bytes: operation.data.byteLength, messages: 1 }],
-      }
     case 'scatter': {
-      const { data } = operation
-      const sends =
-        rank === operation.root && data !== undefined
-          ? others(rank, size).map((to) => ({ to, bytes: blockBytes(data, size, to), messages: 1 }))
-          : []
-      return { algorithm: 'linear', rounds: size > 1 ? 1 : 0, sends }
+      const sends = rootedSends(operation, rank, size)
+      return gathersInTree(size)
+        ? { algorithm: 'binomial tree', rounds: levels, sends }
+        : { algorithm: 'linear', rounds: Math.min(1, levels), sends }
     }
-    case 'allToAll':
-      return {
-        algorithm: 'pairwise',
-        rounds: size - 1,
-        sends: others(rank, size).map((to) => ({ to, bytes: operation.data.byteLength / size, messages: 1 })),
-      }
+    case 'allToAll': {
+      const bytes = operation.data.byteLength / size
+      if (!usesBruck(operation.data.byteLength, size))
+        return { algorithm: 'pairwise', rounds: Math.min(1, levels), sends: others(rank, size).map((to) => ({ to, bytes, messages: 1 })) }
+      const sends = bruckRounds(size).map(({ length }, k) => ({ to: (rank + 2 ** k) % size, bytes: length * bytes, messages: 1 }))
+      return { algorithm: 'Bruck', rounds: levels, sends }
+    }
   }
+}
+
+/** Only the root knows the lengths of all blocks, so another rank assumes that they equal its own. */
+function rootedSends(operation: CollectiveOperation & { kind: 'gather' | 'scatter' }, rank: number, size: number): PlannedTraffic['sends'] {
+  const { root } = operation
+  const { parent, children } = familyOf(rank, size, root)
+  const send = ({ peer }: Branch, bytes: number, withLength: boolean) =>
+    withLength ? { to: peer, bytes: bytes + 4, messages: 2 } : { to: peer, bytes, messages: 1 }
+  if (operation.kind === 'gather') return parent ? [send(parent, parent.count * operation.data.byteLength, parent.peer !== root)] : []
+  const { data, into } = operation
+  const length = rank === root && data ? data.length : size * into.length
+  const offsetOf = (block: number): number => blockOf(length, size, block).start * into.BYTES_PER_ELEMENT
+  return children.map((child) => send(child, offsetOf(child.first + child.count) - offsetOf(child.first), child.count > 1))
 }
 
 function plannedAllReduce(

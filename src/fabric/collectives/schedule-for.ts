@@ -1,12 +1,14 @@
 import type { AllReduceAlgorithm } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import type { Steps } from '../core/progress.ts'
+import { allToAll } from './all-to-all.ts'
 import { disseminationBarrier } from './barrier.ts'
-import { gatherToRoot, pairwiseAllToAll, scatterFromRoot } from './direct-exchange.ts'
+import { gatherToRoot, scatterFromRoot } from './gather-scatter.ts'
 import { halvingDoublingAllReduce } from './halving-doubling.ts'
 import { hierarchicalAllReduce } from './hierarchical.ts'
 import type { Link } from './link.ts'
 import { ringAllGather, ringAllReduce, ringReduceScatter } from './ring.ts'
+import { followRoute, isRouted, routeOf } from './route.ts'
 import { treeAllReduce, treeBroadcast, treeReduce } from './tree.ts'
 
 /** All-reduce schedules by name. `native` means the ring on fabrics that have no all-reduce of their own. */
@@ -20,6 +22,10 @@ const allReduceSchedules = {
 
 /** The schedule of a collective over sends and receives. */
 export function scheduleFor(operation: CollectiveOperation, link: Link): Steps {
+  if (isRouted(operation)) {
+    const route = routeOf(operation, link.rank, link.size, link.hostOf)
+    if (route) return followRoute(link, operation, route)
+  }
   switch (operation.kind) {
     case 'barrier':
       return disseminationBarrier(link)
@@ -38,6 +44,6 @@ export function scheduleFor(operation: CollectiveOperation, link: Link): Steps {
     case 'scatter':
       return scatterFromRoot(link, operation.data, operation.into, operation.root)
     case 'allToAll':
-      return pairwiseAllToAll(link, operation.data, operation.into)
+      return allToAll(link, operation.data, operation.into)
   }
 }
