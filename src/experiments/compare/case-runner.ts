@@ -22,6 +22,8 @@ export interface Discipline {
   readonly deadline: number
   /** Cases that cannot run are skipped, and only runs with faults save their models. */
   readonly isSuite?: boolean
+  /** Records and timed operations of another version are kept, but never used. */
+  readonly version?: number
   /** Waits a few seconds before a run if the machine is busy or slow. */
   readonly wantsQuiet?: boolean
   /** Whether a run that has ended must be repeated. */

@@ -55,6 +55,8 @@ export interface Planning {
   readonly isLenient: boolean
   /** Whether a case is postponed without loading its rows. */
   readonly isIgnored: ((one: CompareCase) => boolean) | undefined
+  /** The version of the suite, which is part of each key. */
+  readonly version?: number | undefined
 }
 
 export const postponed = { reason: 'a run has not started yet', isPostponed: true } as const
@@ -112,14 +114,15 @@ class CasePlanner {
   }
 
   async plan(one: CompareCase): Promise<PlannedCase> {
-    const { own, isLenient, isIgnored } = this.#planning
+    const { own, isLenient, isIgnored, version } = this.#planning
     const system = findSystem(one.system)
     const { hosts: _, mpirunArgs: __, ports: ___, kit: ____, ...ofThisHost } = this.#spec
     const given = optionsOf(one, system, usesMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
     const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
     const emulated = one.emulate && emulationText(one.emulate)
     const facts = present({ group: one.group, variant, emulated, isForecast: one.forecast || undefined })
-    const [warmsUp, timings] = [this.#warmsUp, this.#spec.out && join(this.#spec.out, `timings-${one.seed ?? 1}.json`)]
+    const timingsName = `timings-${one.seed ?? 1}${version === undefined ? '' : `.v${version}`}.json`
+    const [warmsUp, timings] = [this.#warmsUp, this.#spec.out && join(this.#spec.out, timingsName)]
     const named = { case: one, name: nameOf(one, system), system, own, warmsUp, timings }
     const common = { ...named, options: given, facts: { key: '', ...facts }, reach: undefined }
     try {
@@ -140,7 +143,7 @@ class CasePlanner {
       const reach = one.reach ?? reachOf(workload, this.#spec)
       const files = [referenceToSystem(system)?.file, own?.model].filter((file) => typeof file === 'string' && !isModelName(file))
       const { restarts, memory, timeoutMs, reproducible, train: { costs } = {} } = options
-      const others = { ...facts, faults: one.faults, restarts, memory, timeoutMs, reproducible, costs }
+      const others = { ...facts, faults: one.faults, restarts, memory, timeoutMs, reproducible, costs, version }
       // A classical run has earlier scores only near its own target.
       const hash = keyOf(plan, { ...others, ...(workload.kind === 'statistic' && { reach, warmsUp }) }, files as string[])
       this.#keys.set(hash, (this.#keys.get(hash) ?? 0) + 1)

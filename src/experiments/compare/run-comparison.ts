@@ -32,7 +32,8 @@ export async function runComparison(spec: CompareSpec, { signal, onProgress }: C
     onProgress?.({ run: cases.length - open.size + 1, runs: cases.length, case: one, event })
   try {
     throwIfAborted(signal)
-    const planned = await planCases(cases, spec, { own, signal, isLenient: rules.isSuite === true, isIgnored: rules.isIgnored })
+    const { isSuite = false, isIgnored, version } = rules
+    const planned = await planCases(cases, spec, { own, signal, isLenient: isSuite, isIgnored, version })
     for await (const [{ case: one }, outcome] of new CaseRunner(spec, rules, signal).settle(planned, tell)) {
       tell(one, outcome)
       if (outcome.type === 'skipped') skipped.push(...leftOut([one], outcome.reason))

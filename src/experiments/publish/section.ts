@@ -73,8 +73,12 @@ export interface Section {
 export interface Source {
   /** The version of tutti. */
   readonly version: string
+  /** The version of tutti for some runs (default: `version`). */
+  readonly versionOf?: (runs: readonly RunRow[]) => string
   /** The preset and the version of the suite. */
   readonly suite?: string
+  /** The same for some runs, if there are several versions. */
+  readonly suiteOf?: (runs: readonly RunRow[]) => string
   readonly machines: readonly MachineInfo[]
   /** The machines of some runs (default: all). */
   readonly machinesOf?: (runs: readonly RunRow[]) => readonly MachineInfo[]

@@ -3,7 +3,7 @@ import { CsvCells } from '../../data/cell-text.ts'
 import type { RunRow } from '../../engine/records/summary.ts'
 import { scoreCurve } from '../compare/verdict/case.ts'
 import { networkText } from '../compare/verdict/cell-label.ts'
-import { clockOf, type Figure, type Table, textOf, titleOf } from './section.ts'
+import { clockOf, type Figure, type Source, type Table, textOf, titleOf } from './section.ts'
 
 type Value = string | number | boolean | undefined
 
@@ -60,9 +60,9 @@ const results: Readonly<Record<string, (run: RunRow) => Value>> = {
   commit: (run) => run.commit,
 }
 
-/** One line for each run. */
-export function runsCsv(runs: readonly RunRow[]): string {
-  const columns = { ...identity, ...results }
+/** One line for each run. If they come from several versions of the suite, a last column names these. */
+export function runsCsv(runs: readonly RunRow[], suiteOf?: Source['suiteOf']): string {
+  const columns = { ...identity, ...results, ...(suiteOf && { suite: (run: RunRow) => suiteOf([run]) }) }
   const rows = runs.map((run) => Object.values(columns).map((read) => read(run)))
   return csv(Object.keys(columns), rows)
 }

@@ -19,7 +19,7 @@ function filesOf(publication: Publication, format: Format): File[] {
     tables.map((table) => [`tables/${table.name}.${format}`, written(write)(table)])
   switch (format) {
     case 'csv':
-      return [['runs.csv', runsCsv(rows)], ['curves.csv', curvesCsv(rows)], ...tableFiles(tableCsv)]
+      return [['runs.csv', runsCsv(rows, source.suiteOf)], ['curves.csv', curvesCsv(rows)], ...tableFiles(tableCsv)]
     case 'md': {
       const parts = sections.flatMap((section) => [
         `## ${markdownText(section.title)}\n`,

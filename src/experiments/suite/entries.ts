@@ -77,8 +77,12 @@ const baselines: Readonly<Record<string, string>> = {
   'rl/pendulum': 'rl-ppo',
 }
 
+/** These agents learn action values from a replay buffer, as `rl-dqn` does. It needs discrete actions. */
+const offPolicy = ['rl-dqn', 'rl-gorila', 'rl-apex', 'rl-acme']
+
 /** The system that runs the workload of an entry on one worker. */
 export function baselineOf({ system, workload: id }: Entry): AnySystem {
+  if (id === 'rl/cart-pole' && offPolicy.includes(system.id)) return findSystem('rl-dqn')
   const named = baselines[system.id] ?? baselines[id]
   if (named !== undefined) return findSystem(named)
   if (findWorkload(id).kind === 'deep' && system.family !== 'few-labels') return findSystem('solo')

@@ -1,5 +1,5 @@
 /** The results of a part, as `parts/NAME.json` in the folder of a suite. Reports need only these files. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
@@ -49,8 +49,14 @@ export function slim(whole: RunRow): RunRow {
   return { ...row, ...(loss && { loss: lost as typeof loss }), curve: kept, phases: [], ranks: keepsRanks ? ranks : [] }
 }
 
-/** Each run has its own line, so that a new measurement changes only these lines. */
+/**
+ * Each run has its own line, so that a new measurement changes only these lines.
+ * The results of an earlier version stay beside the new ones, as `NAME.v1.json`.
+ */
 export function writePart(out: string, { missing, rows, ...head }: PartFile): void {
+  const path = join(out, folder, `${head.part}.json`)
+  const { version } = existsSync(path) ? readPart(path) : head
+  if (version !== head.version) renameSync(path, join(out, folder, `${head.part}.v${version}.json`))
   const rounded = (_: string, value: unknown) =>
     typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(digits)) : value
   const lines = (items: readonly object[]): string => `[${items.map((item) => `\n${JSON.stringify(item, rounded)}`).join(',')}]`
@@ -60,21 +66,22 @@ export function writePart(out: string, { missing, rows, ...head }: PartFile): vo
   ])
 }
 
-/** The parts in a folder, if it has any. @throws {DataError} if a file is damaged or of another version */
+function readPart(path: string): PartFile {
+  const part = objectIn(readFileSync(path, 'utf8')) as Partial<PartFile> | undefined
+  if (part?.form !== 'tutti-suite' || !Number.isInteger(part.version) || ![part.rows, part.missing, part.machines].every(Array.isArray))
+    throw new DataError(`suite: ${path} is damaged — expected the results of a part (remove it, and repeat tutti suite run)`, { path })
+  if (part.version! < 1 || part.version! > suiteVersion)
+    throw new DataError(
+      `suite: ${path} has unknown targets or recipes — expected version 1 to ${suiteVersion} of the suite, got ${part.version} (upgrade tutti)`,
+      { path },
+    )
+  return part as PartFile
+}
+
+/** The parts in a folder, if it has any. @throws {DataError} if a file is damaged or of a later version */
 export function partsIn(dir: string): PartFile[] {
   const names = existsSync(join(dir, folder)) ? readdirSync(join(dir, folder)).filter((name) => name.endsWith('.json')) : []
-  return names.toSorted().map((name) => {
-    const path = join(dir, folder, name)
-    const part = objectIn(readFileSync(path, 'utf8')) as Partial<PartFile> | undefined
-    if (part?.form !== 'tutti-suite' || ![part.rows, part.missing, part.machines].every(Array.isArray))
-      throw new DataError(`suite: ${path} is damaged — expected the results of a part (remove it, and repeat tutti suite run)`, { path })
-    if (part.version !== suiteVersion)
-      throw new DataError(
-        `suite: ${path} has other targets or recipes — expected version ${suiteVersion} of the suite, got ${part.version}`,
-        { path },
-      )
-    return part as PartFile
-  })
+  return names.toSorted().map((name) => readPart(join(dir, folder, name)))
 }
 
 /** The parts in some folders. @throws {ConfigError} if a folder has none, or if they do not fit together */
@@ -87,7 +94,7 @@ export function readParts(dirs: readonly string[]): PartFile[] {
   const presets = [...new Set(parts.map(({ preset }) => preset))]
   if (presets.length > 1)
     throw new ConfigError(`suite: the results do not fit together — expected one preset, got ${presets.join(' and ')}`)
-  const twice = parts.find((one) => parts.find(({ part }) => part === one.part) !== one)
+  const twice = parts.find((one) => parts.find(({ part, version }) => part === one.part && version === one.version) !== one)
   if (twice) throw new ConfigError(`suite: two folders have the part ${twice.part} — expected each part once (compare them with --against)`)
   return parts
 }

@@ -38,17 +38,35 @@ export function partsOf(preset: Preset): Part[] {
   const entries = preset === 'long' ? longEntries() : standardEntries()
   const table = (name: string, secondsPerRun: number, own = seeds, of = name): Part => {
     const cases = entries.filter((entry) => partOf(entry) === of).flatMap((entry) => casesOfEntry(entry, moreWorkers))
-    return { name, secondsPerRun, cases: seeded(distinct(cases), own) }
+    const all = seeded(distinct(cases), own)
+    return { name, secondsPerRun, cases: preset === 'long' ? all : all.flatMap(shortened) }
   }
   const ofExperiments = groupBy([...experiments, surveyRuns, simulator], ({ part }) => part).flatMap((some): Part[] => {
     const [{ part: name, secondsPerRun = 0, numSeeds = seeds.length, isUntimed = false }] = some
-    return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases: seeded(some.flatMap(casesOf), seedsUpTo(numSeeds)) }]
+    const casesWith = (seed: number) => some.flatMap((experiment) => casesOf(experiment, seed))
+    const cases = seedsUpTo(numSeeds).flatMap((seed) => seeded(casesWith(seed), [seed]))
+    return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases }]
   })
   return [
-    ...seeds.map((seed) => table(`lenet-${seed}`, 50, [seed], 'lenet')),
-    ...[table('networks', 35), table('classical', 3.5), table('search', 30), table('agents', 6, seedsUpTo(agentSeeds))],
+    ...seeds.map((seed) => table(`lenet-${seed}`, seed === 1 || preset === 'long' ? 50 : 30, [seed], 'lenet')),
+    ...[
+      table('networks', preset === 'long' ? 35 : 15),
+      table('classical', 6),
+      table('search', 30),
+      table('agents', 6, seedsUpTo(agentSeeds)),
+    ],
     ...ofExperiments,
   ]
+}
+
+/** The preset `standard` leaves out the work that decides no time in its table. */
+function shortened(one: CompareCase): CompareCase[] {
+  const { reach, ...withoutTarget } = one
+  // `ono` learns the same model as its baseline, so a few steps give its speed-up.
+  if (one.workload === 'seq2seq/multi30k') return [{ ...withoutTarget, until: { steps: 100 } }]
+  if (one.seed === 1) return [one]
+  if (one.fabric === 'mpi') return []
+  return [one.workload === 'lenet-5/mnist' ? { ...one, until: { metric: reach! } } : one]
 }
 
 function partOf({ system, workload }: Entry): string {
@@ -58,8 +76,8 @@ function partOf({ system, workload }: Entry): string {
 }
 
 /** The cases of an experiment for one seed, each in a group that starts with its id. */
-export const casesOf = ({ id, cases }: Pick<Experiment, 'id' | 'cases'>): CompareCase[] =>
-  (cases?.() ?? []).map((one) => ({ ...one, group: one.group === undefined ? id : `${id}: ${one.group}` }))
+export const casesOf = ({ id, cases }: Pick<Experiment, 'id' | 'cases'>, seed = 1): CompareCase[] =>
+  (cases?.(seed) ?? []).map((one) => ({ ...one, group: one.group === undefined ? id : `${id}: ${one.group}` }))
 
 /** A text that only equal cases share. */
 export const identityOf = (one: CompareCase): string => JSON.stringify(Object.entries(one).toSorted(([a], [b]) => a.localeCompare(b)))

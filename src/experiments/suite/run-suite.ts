@@ -8,7 +8,7 @@ import { present } from '../../base/present.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
-import { summarizeRun } from '../../engine/records/summary.ts'
+import { type RunRow, summarizeRun } from '../../engine/records/summary.ts'
 import { slugOf } from '../../run/launch/run-config.ts'
 import { findSystem } from '../../systems/index.ts'
 import type { CompareProgress } from '../compare/compare.ts'
@@ -18,6 +18,7 @@ import type { CompareCase } from '../compare/spec.ts'
 import { isNoisy } from '../compare/verdict/warnings.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { baselineOf, tableGroup } from './entries.ts'
+import { exceedsMemory } from './experiments/memory.ts'
 import { type Missing, type PartFile, partsIn, slim, writePart } from './part-file.ts'
 import { identityOf, type Part, partGroups, partsOf } from './parts.ts'
 import { type Preset, suiteVersion } from './presets.ts'
@@ -49,6 +50,8 @@ export interface SuiteListeners {
   readonly signal?: AbortSignal
   /** A part begins. It first checks its runs, which takes minutes if they have gigabytes of rows. */
   onPart?(name: string, runs: number): void
+  /** A part has only results of an earlier version. They either suffice, or stay beside those of the runs that now start. */
+  onEarlierVersion?(part: PartFile, suffices: boolean): void
   onProgress?(progress: CompareProgress): void
 }
 
@@ -77,10 +80,27 @@ export async function* runSuite(spec: SuiteSpec, listeners: SuiteListeners = {})
     throw new ConfigError(`suite: no run of the preset ${preset} fits the selection — expected other systems, workloads or parts`)
   using _ = spec.isDryRun ? undefined : lockFolder(new RunFolder(spec.out).dir)
   const deadline = spec.isDryRun ? 0 : performance.now() + 60_000 * (spec.minutes ?? Number.POSITIVE_INFINITY)
+  const stored = partsIn(spec.out).toSorted((a, b) => b.version - a.version)
   for (const { part, wanted } of selections) {
-    if (wanted.size > 0 && (spec.isDryRun || performance.now() < deadline))
-      yield await runPart(part, { ...spec, preset, deadline, wanted }, listeners)
+    if (wanted.size === 0 || (!spec.isDryRun && performance.now() >= deadline)) continue
+    const own = { ...spec, preset, deadline, wanted }
+    const newest = stored.find((each) => each.part === part.name)
+    const earlier = newest?.version === suiteVersion ? undefined : newest
+    const isKept = earlier !== undefined && !hasRunsToDo(earlier, part, own)
+    if (earlier) listeners.onEarlierVersion?.(earlier, isKept)
+    yield isKept ? { ...earlier, waiting: [], seconds: 0 } : await runPart(part, own, listeners)
   }
+}
+
+/** Whether a spec asks for runs that the results of an earlier version lack. New runs can never complete such results. */
+function hasRunsToDo({ rows, missing }: PartFile, { cases }: Part, { wanted, redo, retryFailed, retryNoisy }: PartSpec): boolean {
+  const chosen = cases.filter((one) => wanted.has(identityOf(one)))
+  const isChosen = (run: Missing | RunRow): boolean =>
+    chosen.some(({ system, workload, workers }) => system === run.system && workload === run.workload && workers === run.workers)
+  const isRepeated = (run: RunRow) => (retryFailed && run.status === 'failed' && !run.loss?.injected) || (retryNoisy && isNoisy(run))
+  const finished = rows.filter(isChosen)
+  const isLacking = finished.length === 0 || missing.some((run) => isChosen(run) && !exceedsMemory(run))
+  return redo !== undefined || isLacking || finished.some(isRepeated)
 }
 
 function chosenParts(parts: readonly Part[], names: readonly string[] | undefined): readonly Part[] {
@@ -114,7 +134,7 @@ function neededWorkloads(name: string, cases: readonly CompareCase[], { out, wan
   const folders = existsSync(dir) ? readdirSync(dir) : []
   const hasRecord = (slug: string): boolean => folders.some((folder) => folder.startsWith(`${slug}-`))
   const own = cases.filter((one) => wanted.has(identityOf(one)) || hasRecord(slugOf(one.workload)))
-  const missing = partsIn(out).find(({ part }) => part === name)?.missing ?? []
+  const missing = partsIn(out).find(({ part, version }) => part === name && version === suiteVersion)?.missing ?? []
   return new Set([...own, ...missing.filter(({ isPostponed }) => !isPostponed)].map(({ workload }) => workload))
 }
 
@@ -150,7 +170,7 @@ async function runPart(
     isWanted(one) && (spec.redo !== undefined || (spec.retryNoisy === true && isNoisy(summarizeRun(record))))
   const needed = neededWorkloads(name, cases, spec)
   const isIgnored = ({ workload }: CompareCase): boolean => !spec.isDryRun && !needed.has(workload)
-  const rules = { deadline, isSuite: true, wantsQuiet: !isUntimed, isWanted, isStale, isIgnored }
+  const rules = { deadline, isSuite: true, version: suiteVersion, wantsQuiet: !isUntimed, isWanted, isStale, isIgnored }
   const hosts = cases.every(({ group }) => group === tableGroup) && cases.some(({ fabric }) => fabric === 'mpi') ? spec.hosts : undefined
   try {
     const comparison = { cases, out: join(out, 'runs', name), resume: true, retryFailed, ...(hosts && { hosts, ...accessOf(spec) }) }

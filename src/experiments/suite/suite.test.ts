@@ -35,7 +35,7 @@ describe('the preset standard', () => {
   it('runs all cases of a seed before the next one, each time in another order', () => {
     const cases = inTable('classical')
     expect(cases.map(({ seed }) => seed)).toEqual(cases.map(({ seed }) => seed).toSorted())
-    const [first, second] = [1, 2].map((seed) => cases.filter((one) => one.seed === seed).map(({ system }) => system))
+    const [first, second] = [2, 3].map((seed) => cases.filter((one) => one.seed === seed).map(({ system }) => system))
     expect(first).not.toEqual(second)
     expect(first!.toSorted()).toEqual(second!.toSorted())
   })
@@ -100,11 +100,14 @@ describe('an experiment', () => {
 })
 
 it('lists changed bytes, but no changed times', () => {
-  const [before, slower, larger] = [syncPart(1), syncPart(2), syncPart(1, { bytesPerStep: 7 })].map(
-    (part) => buildSuiteReport([part]).results,
-  )
-  expect(changesBetween(before!, slower!)).toEqual([])
-  expect(changesBetween(before!, larger!).map(({ what, after }) => [what, after])).toContainEqual(['bytes per step', '7 B'])
+  expect(changesBetween([syncPart(1)], [syncPart(2)])).toEqual({ changes: [], notCompared: [] })
+  const { changes } = changesBetween([syncPart(1)], [syncPart(1, { bytesPerStep: 7 }, { version: 2 })])
+  expect(changes.map(({ what, after }) => [what, after])).toContainEqual(['bytes per step', '7 B'])
+})
+
+it('does not compare runs on other rows, and says so', () => {
+  const { changes, notCompared } = changesBetween([syncPart(1)], [syncPart(1, { bytesPerStep: 7, rows: 400 }, { version: 2 })])
+  expect([changes.length, notCompared.length]).toEqual([0, 2])
 })
 
 it('thins a long curve without changing the time to its target', () => {

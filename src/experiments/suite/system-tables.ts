@@ -21,6 +21,7 @@ import { type ColumnOf, entry, type Figure, nameOf, type Section, tableOf } from
 import { baselineOf, tableGroup } from './entries.ts'
 import type { Results } from './experiments/experiment.ts'
 import { fateOfSystem } from './experiments/faults.ts'
+import { stopsAtTarget, withFinalScore } from './final-score.ts'
 
 /** A configuration in the table. A baseline has no `baseline` itself. */
 export interface SystemRow extends Standing {
@@ -32,7 +33,7 @@ export interface SystemRow extends Standing {
 
 export function systemRows(results: Results): SystemRow[] {
   const ids = Object.keys(systems)
-  return groupBy(results.standings(tableGroup), ({ of }) => of).flatMap((alike) =>
+  return groupBy(results.standings(tableGroup).map(withFinalScore), ({ of }) => of).flatMap((alike) =>
     alike.map((each) => {
       const system = findSystem(each.cell.system)
       const wanted = baselineOf({ system, workload: each.of.workload }).id
@@ -127,13 +128,21 @@ function notesOf(row: SystemRow, all: readonly SystemRow[]): string | undefined 
   return notes.filter(Boolean).join(', ') || undefined
 }
 
-function targetsText(rows: readonly Standing[]): string {
+function captionOf(rows: readonly Standing[], version: number): string {
   const texts = groupBy(rows, ({ of }) => of).map(([{ of }]) => {
     const goal = of.target === undefined ? '' : `, target ${formatMetric(of.metricName, of.target)}`
     const size = of.rows > 0 ? `${counted(of.rows, 'row')}, ` : ''
     return `${of.workload}: ${size}${of.score ? of.metricTitle : 'no score'}${goal}`
   })
-  return `${texts.join('; ')}.`
+  const runs = runsOf(rows)
+  const onMpi = runs.filter(({ fabric }) => fabric === 'mpi')
+  const notes = [
+    runs.some(stopsAtTarget) && 'For lenet-5/mnist, only seed 1 gives a final score, because the others stop at the target.',
+    rows.some(({ of }) => of.workload === 'seq2seq/multi30k' && of.target === undefined) && 'seq2seq/multi30k runs only its first steps.',
+    onMpi.length > 0 && onMpi.every(({ seed }) => seed === 1) && 'Processes ran with one seed.',
+    version === 1 && runs.some(({ system }) => system === 'km-lloyd') && 'The train times of km-lloyd leave out its seeding.',
+  ]
+  return [`${texts.join('; ')}.`, ...notes.filter(Boolean)].join(' ')
 }
 
 /** The rows of some systems, each workload with its baselines first. */
@@ -185,7 +194,11 @@ export function systemsSection(results: Results): Section {
       '“Same model” marks a system that learns the same as its baseline, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
     ],
     tables: families.map(({ family, rows }) =>
-      tableOf({ name: nameOf('systems', family), title: titleOf(family), caption: targetsText(rows), runs: runsOf(rows) }, rows, columns),
+      tableOf(
+        { name: nameOf('systems', family), title: titleOf(family), caption: captionOf(rows, results.version), runs: runsOf(rows) },
+        rows,
+        columns,
+      ),
     ),
     figures: families.flatMap(({ family, rows }) =>
       groupBy(rows, ({ of }) => of)

@@ -12,7 +12,6 @@ import { figuresHtml, sectionHtml, sectionStyle, withBoundUnits } from '../publi
 import type { Figure, Table } from '../publish/section.ts'
 import type { Format } from '../publish/formats.ts'
 import { writeFiles, writeText } from '../publish/write-files.ts'
-import { suiteVersion } from './presets.ts'
 import type { SuiteReport } from './report.ts'
 
 const ownStyle = `.answers{list-style:none;padding:0;margin:0}.answers li{display:grid;grid-template-columns:7em minmax(0,1fr);gap:12px;
@@ -27,20 +26,23 @@ function mainFigures({ sections }: SuiteReport): Figure[] {
 }
 
 /** The content of `results.json`. */
-export function suiteDocument({ title, preset, source, answers, simulator, missing, missingParts, sections, rows }: SuiteReport) {
-  const tables = sections.flatMap((section) => section.tables).map(({ runs: _, ...table }) => table)
-  const head = { form: 'tutti-suite-results', version: suiteVersion, tutti: source.version, title, preset, machines: source.machines }
-  return { ...head, experiments: answers, simulator, missing, missingParts, tables, rows }
+export function suiteDocument(report: SuiteReport) {
+  const { title, preset, source, answers, simulator, missing, missingParts, sections, rows, versionsOf } = report
+  const tables = sections.flatMap((section) => section.tables).map(({ runs, ...table }) => ({ ...table, version: versionsOf(runs)[0] }))
+  const parts = report.parts.map(({ part, version, rows: own }) => ({ part, version, runs: own.map(({ id }) => id) }))
+  const version = Math.max(...parts.map((part) => part.version))
+  const head = { form: 'tutti-suite-results', version, tutti: source.version, title, preset, machines: source.machines }
+  return { ...head, experiments: answers, simulator, missing, missingParts, parts, tables, rows }
 }
 
 function page(report: SuiteReport): string {
-  const { title, source, answers, sections, rows } = report
+  const { title, source, answers, sections, rows, versionNote = '' } = report
   const others = sections.filter(({ name }) => !answers.some(({ id }) => id === name))
   const conditions = ({ runs }: Table): string => (runs.length === 0 ? '' : conditionsOf(runs, source))
   const body = html`<div class="page">
 <header><div class="bar"><span class="mark">tutti <span>suite</span></span></div>
 <h1>${title}</h1>
-<p class="lead">${counted(new Set(rows.map((run) => run.system)).size, 'system')} in ${counted(rows.length, 'run')}. ${conditionsOf(rows, source)}</p>
+<p class="lead">${counted(new Set(rows.map((run) => run.system)).size, 'system')} in ${counted(rows.length, 'run')}. ${conditionsOf(rows, source)} ${versionNote}</p>
 <p class="lead">A <b>measured</b> number comes from the clock of real workers, a <b>counted</b> one from real learning on any fabric, and a <b>simulated</b> one from a cost model.</p>
 <nav>${others.map(({ name, title: text }) => html`<a href="#${name}">${text}</a> `)}</nav></header>
 <main>

@@ -1,8 +1,9 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { counted, formatCount, formatSeconds } from '../../../base/text/format.ts'
 import type { ReportPaths } from '../../../experiments/compare/report/write-report.ts'
-import type { Change } from '../../../experiments/suite/changes.ts'
-import type { Missing } from '../../../experiments/suite/part-file.ts'
+import type { Change, Changes } from '../../../experiments/suite/changes.ts'
+import type { Missing, PartFile } from '../../../experiments/suite/part-file.ts'
+import { suiteVersion } from '../../../experiments/suite/presets.ts'
 import type { SuiteReport } from '../../../experiments/suite/report.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
 import { shortPath } from '../compare/short-path.ts'
@@ -34,18 +35,25 @@ export function formatWaiting(parts: readonly Waiting[]): string {
   return [table, formatFacts(reasonsOf(parts.flatMap(({ cannotRun }) => cannotRun)))].filter(Boolean).join('\n\n')
 }
 
-export function formatSuite(report: SuiteReport, paths: ReportPaths, changes: readonly Change[] | undefined): string {
-  const { preset, answers, simulator, rows, missing, missingParts } = report
+export function formatEarlierVersion({ part, version }: PartFile, suffices: boolean): string {
+  const next = suffices
+    ? `, so nothing runs (to measure version ${suiteVersion}, choose another --out)`
+    : `; they stay in their own tables, and the selected runs start anew with version ${suiteVersion}`
+  return `part ${part}: has results of version ${version} of the suite${next}`
+}
+
+function formatChanges({ changes, notCompared }: Changes): string {
+  const columns = (['run', 'what', 'before', 'after'] as const).map((title) => ({ title, value: (change: Change) => change[title] }))
+  const found = changes.length === 0 ? 'No score, traffic or outcome of a fault has changed.' : formatTable(changes, columns)
+  if (notCompared.length === 0) return found
+  return `${found}\nThis leaves out ${counted(notCompared.length, 'configuration')} that the other folder lacks, or has with other rows or another budget.`
+}
+
+export function formatSuite(report: SuiteReport, paths: ReportPaths, changes: Changes | undefined): string {
+  const { preset, answers, simulator, rows, missing, missingParts, versionNote } = report
   const verdicts = [...answers, simulator].map(({ id, outcome, sentence }) => [id, `${outcome}. ${sentence}`] as const)
   const failed = rows.filter(({ status, loss }) => status === 'failed' && !loss?.injected)
-  const changed =
-    changes &&
-    (changes.length === 0
-      ? 'No score, traffic or outcome of a fault has changed.'
-      : formatTable(
-          changes,
-          (['run', 'what', 'before', 'after'] as const).map((title) => ({ title, value: (change: Change) => change[title] })),
-        ))
+  const changed = changes && formatChanges(changes)
   const files = formatFacts([
     ['runs', `${formatCount(rows.length)} of ${counted(new Set(rows.map(({ system }) => system)).size, 'system')}`],
     ...failed.map(({ system, workload, error }, at) => [at === 0 ? 'failed' : '', `${system} on ${workload}: ${error?.message}`] as const),
@@ -54,5 +62,7 @@ export function formatSuite(report: SuiteReport, paths: ReportPaths, changes: re
     ['report', shortPath(paths.reportPath)],
     ['results', shortPath(paths.resultsPath)],
   ])
-  return [preset === 'smoke' ? 'The preset smoke gives no verdicts.' : formatFacts(verdicts), changed, files].filter(Boolean).join('\n\n')
+  return [preset === 'smoke' ? 'The preset smoke gives no verdicts.' : formatFacts(verdicts), versionNote, changed, files]
+    .filter(Boolean)
+    .join('\n\n')
 }

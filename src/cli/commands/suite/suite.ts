@@ -5,7 +5,7 @@ import { counted } from '../../../base/text/format.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { type Format, formats } from '../../../experiments/publish/formats.ts'
 import { presets } from '../../../experiments/suite/presets.ts'
-import type { SuiteSpec } from '../../../experiments/suite/run-suite.ts'
+import type { SuiteListeners, SuiteSpec } from '../../../experiments/suite/run-suite.ts'
 import { parseHosts } from '../../options/parse-experiment.ts'
 import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
@@ -79,15 +79,18 @@ function addRun(suite: Command, context: CommandContext): void {
 async function run({ part: parts, dryRun, ...flags }: RunFlags, context: CommandContext): Promise<void> {
   const { output, interrupts } = context
   const { runSuite } = await import('../../../experiments/suite/run-suite.ts')
-  const { formatWaiting } = await import('./suite-display.ts')
+  const { formatEarlierVersion, formatWaiting } = await import('./suite-display.ts')
   if (!dryRun) output.watcher?.onFolder(flags.out)
   using stop = interrupts()
   using display = new CompareDisplay(output)
   const spec = { ...flags, ...present({ parts, isDryRun: dryRun }) }
-  const onPart = (name: string, runs: number): void => {
-    if (!output.json) output.note(`part ${name}: checking ${counted(runs, 'run')} and their rows`)
+  const notes: SuiteListeners = {
+    onPart(name, runs) {
+      if (!output.json) output.note(`part ${name}: checking ${counted(runs, 'run')} and their rows`)
+    },
+    onEarlierVersion: (part, suffices) => output.note(formatEarlierVersion(part, suffices)),
   }
-  const listeners = dryRun ? { onPart } : { onPart, onProgress: display.onProgress, signal: stop.listen('the results so far').signal }
+  const listeners = dryRun ? notes : { ...notes, onProgress: display.onProgress, signal: stop.listen('the results so far').signal }
   const states = []
   try {
     for await (const state of runSuite(spec, listeners)) states.push(state)
@@ -112,9 +115,9 @@ async function report(dirs: readonly string[], flags: ReportFlags, { output }: C
   const { suiteDocument, writeSuiteReport } = await import('../../../experiments/suite/write-report.ts')
   const { changesBetween } = await import('../../../experiments/suite/changes.ts')
   const { formatSuite } = await import('./suite-display.ts')
-  const found = buildSuiteReport(readParts(dirs))
-  const changes =
-    flags.against === undefined ? undefined : changesBetween(buildSuiteReport(readParts([flags.against])).results, found.results)
+  const parts = readParts(dirs)
+  const found = buildSuiteReport(parts)
+  const changes = flags.against === undefined ? undefined : changesBetween(readParts([flags.against]), parts)
   const paths = writeSuiteReport(found, flags.out ?? dirs[0]!, flags.format ?? formats)
-  output.result({ ...suiteDocument(found), ...present({ changes }) }, () => formatSuite(found, paths, changes))
+  output.result({ ...suiteDocument(found), ...changes }, () => formatSuite(found, paths, changes))
 }

@@ -12,6 +12,8 @@ export interface Duel {
   readonly name: string
   readonly against: string
   readonly pairs: readonly (readonly [own: Standing, baseline: Standing])[]
+  /** The margin by which a simulated time must be shorter to win (default: 0). */
+  readonly error?: number
 }
 
 export function crossover(cases: readonly Case[]): Section[] {
@@ -51,8 +53,11 @@ function duelsOf(sizes: readonly Case[]): Duel[] {
  * The number of rows from which on the configuration is faster. The ratio of the times is interpolated on logarithmic axes.
  * @returns 0 if it is faster at every size, and infinity if it is not faster at the largest one
  */
-function crossoverRows({ pairs }: Duel, clock: Clock = 'train'): number {
-  const points = pairs.map(([own, baseline]) => [own.of.rows, race(own, baseline, { clock }).speedup].map(Math.log) as [number, number])
+function crossoverRows({ pairs, error = 0 }: Duel, clock: Clock = 'train'): number {
+  const points = pairs.map(([own, baseline]) => {
+    const least = clockOf(own.cell) === 'simulated' ? 1 + error : 1
+    return [Math.log(own.of.rows), Math.log(race(own, baseline, { clock }).speedup / least)] as const
+  })
   const last = points.findLastIndex(([, ratio]) => !(ratio > 0))
   const [before, after] = [points[last], points[last + 1]]
   if (!before || !after) return before ? Number.POSITIVE_INFINITY : 0
@@ -79,7 +84,8 @@ function crossoverText(duel: Duel): string {
 
 export function duelTable(duels: readonly Duel[], name: string, title: string): Table {
   const items = duels.flatMap((duel) => duel.pairs.map(([own, baseline]) => ({ duel, own, baseline })))
-  const speedup = ({ own, baseline }: (typeof items)[number], clock: Clock) => raceEntry(race(own, baseline, { clock }))
+  const speedup = ({ duel: { error = 0 }, own, baseline }: (typeof items)[number], clock: Clock) =>
+    raceEntry(race(own, baseline, { clock, error }))
   const caption = 'Medians of whole runs. A question mark means that the runs are too short or too noisy to decide.'
   return tableOf({ name, title, caption, runs: runsOf(duels.flatMap(({ pairs }) => pairs.flat())) }, items, [
     { title: 'Configuration', read: ({ duel }) => duel.name },

@@ -1,6 +1,6 @@
 /** Experiments on what distribution does to the score. */
 import { groupBy } from '../../../base/group-by.ts'
-import { formatFactor, formatMetric, formatPercent, isShareMetric, joinWords } from '../../../base/text/format.ts'
+import { formatMetric, formatPercent, isShareMetric, joinWords } from '../../../base/text/format.ts'
 import type { PartitionSpec } from '../../../engine/job/job.ts'
 import { race, raceEntry, runsOf, type Standing, standingColumns, timeOf, wholeRuns } from '../../compare/answers/standing.ts'
 import { entry, tableOf } from '../../publish/section.ts'
@@ -25,8 +25,9 @@ export const ensembles: Experiment = {
   statement: 'Trees train in parallel without losing accuracy.',
   surveys: ['principles'],
   method:
-    'These are the runs of rf-dist and gbt-hist in the table. The statement is confirmed if two threads are faster than one worker, and lose at most half a point of accuracy, or 0.5 % of the RMSE.',
-  basis: 'measured',
+    'These are the runs of rf-dist and gbt-hist in the table. The statement is confirmed if two threads lose at most half a point of accuracy against one worker, or 0.5 % of the RMSE. It says nothing about speed, so the times decide nothing.',
+  basis: 'counted',
+  borrows: ({ group, workload, fabric }) => group === tableGroup && fabric === 'threads' && Object.values(trees).includes(workload),
   views(results) {
     const all = treeRuns(results)
     const { label, time, low, high, score } = standingColumns('measured')
@@ -48,14 +49,11 @@ export const ensembles: Experiment = {
       const { metricName, better } = two.of
       const loss = ((better === 'higher' ? 1 : -1) * (scoreOf(two.one) - scoreOf(two))) / (isShareMetric(metricName) ? 1 : scoreOf(two.one))
       const scores = [two, two.one].map((each) => formatMetric(metricName, scoreOf(each))).join(' against ')
-      return {
-        truths: [results.isFaster(two, two.one), loss <= 0.005],
-        text: `${system} is ${formatFactor(race(two, two.one).speedup)} as fast (${metricName} ${scores})`,
-      }
+      return { truth: loss <= 0.005, text: `${system} has an ${metricName} of ${scores}` }
     })
     return {
-      truths: found.flatMap(({ truths }) => truths),
-      sentence: `For a whole run on two threads, ${joinWords(found.map(({ text }) => text))}`,
+      truths: found.map(({ truth }) => truth),
+      sentence: `On two threads against one worker, ${joinWords(found.map(({ text }) => text))}`,
     }
   },
 }
@@ -77,20 +75,16 @@ export const partition: Experiment = {
   part: 'partition',
   isUntimed: true,
   secondsPerRun: 10,
-  cases: () =>
-    Object.entries(partitions).flatMap(([group, kind]) =>
-      divided.map((system) => ({
-        workload: 'fed/mnist',
-        system,
-        fabric: 'virtual',
-        workers: 4,
-        until: { epochs: 25 },
-        train: { partition: kind },
-        group,
-      })),
-    ),
+  cases() {
+    const common = { workload: 'fed/mnist', fabric: 'virtual', until: { epochs: 25 } } as const
+    const several = Object.entries(partitions).flatMap(([group, kind]) =>
+      divided.map((system) => ({ ...common, system, workers: 4, train: { partition: kind }, group })),
+    )
+    return [...several, { ...common, system: 'solo', workers: 1, group: 'none' }]
+  },
   views(results) {
     const order = Object.keys(partitions)
+    const alone = results.standings('partition: none')
     const all = divided.flatMap((system) =>
       order.flatMap((name) => results.standings(`partition: ${name}`).filter(({ cell }) => cell.system === system)),
     )
@@ -98,14 +92,18 @@ export const partition: Experiment = {
       name: 'partition',
       title: 'Even and uneven partitions',
       caption: 'The points are medians over the seeds.',
-      runs: runsOf(all),
+      runs: runsOf([...alone, ...all]),
     }
-    const table = tableOf(about, all, [
-      { title: 'System', read: ({ cell }) => cell.system },
-      { title: 'Partition', read: ({ of }) => pointOf(of) },
-      standingColumns(undefined).score,
-      { title: 'Range', unit: '', basis: 'counted', read: (each) => entry(each.cell.score && scoreRange(each), formatPercent) },
-    ])
+    const table = tableOf(
+      about,
+      [...alone, ...all],
+      [
+        { title: 'System', read: ({ cell }) => cell.system },
+        { title: 'Partition', read: ({ of }) => pointOf(of) },
+        standingColumns(undefined).score,
+        { title: 'Range', unit: '', basis: 'counted', read: (each) => entry(each.cell.score && scoreRange(each), formatPercent) },
+      ],
+    )
     const lines = systemLines(all, 'counted', ({ of, cell }) => [order.indexOf(pointOf(of)), cell.score?.median ?? Number.NaN])
     return { tables: [table], figures: [{ ...about, x: { label: 'partition', names: order }, y: { label: 'accuracy' }, lines }] }
   },

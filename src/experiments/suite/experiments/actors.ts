@@ -6,9 +6,11 @@ import { type Experiment, needed, type Results, systemLines, unanimous } from '.
 
 /** The workers of each system that do not act. */
 const learners: Readonly<Record<string, number>> = { 'rl-a3c': 0, 'rl-impala': 1, 'rl-apex': 1 }
+/** The agents that a user would run on one worker. */
+const alone = ['rl-ppo', 'rl-dqn']
 const counts = [1, 2, 8]
 
-const actorsOf = ({ cell }: Standing): number => cell.workers - learners[cell.system]!
+const actorsOf = ({ cell }: Standing): number => cell.workers - (learners[cell.system] ?? 0)
 
 const withBaselines = (results: Results) =>
   groupBy(results.standings('actors'), ({ cell }) => cell.system).flatMap((alike) =>
@@ -26,16 +28,13 @@ export const actors: Experiment = {
   isUntimed: true,
   numSeeds: 10,
   secondsPerRun: 7,
-  cases: () =>
-    Object.entries(learners).flatMap(([system, others]) =>
-      counts.map((count) => ({
-        workload: 'rl/cart-pole',
-        system,
-        fabric: 'virtual',
-        workers: count + others,
-        systemOptions: { stepMs: 1 },
-      })),
-    ),
+  cases() {
+    const common = { workload: 'rl/cart-pole', fabric: 'virtual', systemOptions: { stepMs: 1 } } as const
+    return [
+      ...Object.entries(learners).flatMap(([system, others]) => counts.map((count) => ({ ...common, system, workers: count + others }))),
+      ...alone.map((system) => ({ ...common, system, workers: 1 })),
+    ]
+  },
   views(results) {
     const all = withBaselines(results)
     const { reached, time, low, high } = standingColumns('simulated', 'to target')

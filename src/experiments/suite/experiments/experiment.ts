@@ -3,8 +3,9 @@ import { groupBy } from '../../../base/group-by.ts'
 import { type Clock, race, type Standing, standingsOf } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import type { Case, Cell } from '../../compare/verdict/case.ts'
-import type { Basis, Line, Section } from '../../publish/section.ts'
+import { type Basis, clockOf, type Line, type Section } from '../../publish/section.ts'
 import type { Missing } from '../part-file.ts'
+import { suiteVersion } from '../presets.ts'
 
 /** Undefined if the runs do not decide. */
 export type Truth = boolean | undefined
@@ -16,18 +17,23 @@ export interface Experiment {
   readonly surveys: readonly ('algorithms' | 'principles' | 'efficiency')[]
   /** The set-up, and the condition under which the statement is confirmed. */
   readonly method: string
-  /** A known flaw that keeps the runs from testing the statement, as sentences. It makes the outcome unclear, whatever the runs show. */
-  readonly flaw?: string
+  /**
+   * How earlier versions of the suite differ. A `flaw` keeps their runs from testing the statement, so it makes the outcome unclear,
+   * whatever they show.
+   */
+  readonly earlier?: Readonly<Record<number, { readonly method?: string; readonly flaw?: string }>>
   /** The bases of the numbers that decide, such as `measured and simulated`. */
   readonly basis: string
   /** The part that runs its cases. It has none if it uses only the runs of the table. */
   readonly part?: string
+  /** Whether its verdict needs a run of the table or of another experiment. */
+  readonly borrows?: (run: Pick<Missing, 'group' | 'workload' | 'system' | 'fabric'>) => boolean
   /** Other programs cannot change its results, so its runs need not wait for a quiet machine. */
   readonly isUntimed?: boolean
   readonly numSeeds?: number
   readonly secondsPerRun?: number
   /** The cases of one seed. The suite puts the id in front of their groups. The preset `smoke` runs the first two. */
-  cases?(): CompareCase[]
+  cases?(seed: number): CompareCase[]
   /** The tables and figures of whatever runs there are. */
   views(results: Results): Pick<Section, 'tables' | 'figures'>
   /** All truths must hold. @throws {MissingRuns} through {@link needed} */
@@ -42,17 +48,19 @@ export function needed<T>(value: T | undefined): T {
   return value
 }
 
-/** All runs of a suite. */
+/** All runs of one version of the suite. */
 export class Results {
   readonly cases: readonly Case[]
   readonly missing: readonly Missing[]
-  /** The relative error of simulated times. */
+  /** The margin of simulated times: a smaller relative difference decides nothing. */
   readonly error: number
+  readonly version: number
 
-  constructor(cases: readonly Case[], missing: readonly Missing[], error: number) {
+  constructor(cases: readonly Case[], missing: readonly Missing[], error: number, version = suiteVersion) {
     this.cases = cases
     this.missing = missing
     this.error = error
+    this.version = version
   }
 
   /** The cases of a group, or of all groups of an experiment. */
@@ -70,10 +78,16 @@ export class Results {
     return needed(this.standings(group, workload).find(fits))
   }
 
-  /** Whether `a` is faster than `b`. A tie counts as false. */
+  /** Whether `a` is faster than `b`. A tie of measured times counts as false. */
   isFaster(a: Standing, b: Standing, clock: Clock = 'train'): Truth {
     const { outcome } = race(a, b, { clock, error: this.error })
-    return outcome === 'unclear' ? undefined : outcome === 'faster'
+    const isWithinMargin = outcome === 'tie' && clockOf(a.cell) === 'simulated'
+    return outcome === 'unclear' || isWithinMargin ? undefined : outcome === 'faster'
+  }
+
+  /** Whether a ratio of simulated times is above 1. Undefined within the margin. */
+  isAboveOne(ratio: number): Truth {
+    return Math.abs(Math.log(ratio)) >= Math.log1p(this.error) ? ratio > 1 : undefined
   }
 }
 

@@ -15,10 +15,10 @@ export const hybrid: Experiment = {
   statement: 'Combining both forms joins the speed of one with the scale of the other.',
   surveys: ['principles', 'efficiency'],
   method:
-    'Sixteen simulated workers train a narrow VGG on 16, 4 and 2 hosts at 1 Gbit/s, with bsp. On 16 hosts, they also use tp, which splits every layer, and owt, which combines both. The statement is confirmed if fewer bytes cross the network in no more time: with 4 hosts against 16, and with owt against both others.',
+    'Sixteen simulated workers train a narrow VGG on 16, 4 and 2 hosts at 1 Gbit/s, with bsp. On 16 hosts, they also use tp, which splits every layer, and owt, which combines both. The statement is confirmed if fewer bytes cross the network in no more time: with 4 hosts against 16, and with owt against both others. Times within the margin of a fifth decide nothing.',
+  earlier: { 1: { flaw: 'These runs have only one seed, so they decide nothing.' } },
   basis: 'simulated',
   part: 'hybrid',
-  numSeeds: 1,
   secondsPerRun: 8,
   cases() {
     const common = { workload: 'vgg-a-n/cifar10', fabric: 'virtual', workers, network: networkProfiles.lan, until: { steps: 20 } } as const
@@ -26,6 +26,7 @@ export const hybrid: Experiment = {
     return [
       ...[1, 4, 8].map((threadsPerProcess) => ({ ...common, train, system: 'bsp', threadsPerProcess })),
       ...['owt', 'tp'].map((system) => ({ ...common, train, system, threadsPerProcess: 1 })),
+      { ...common, train, system: 'solo', workers: 1 },
     ]
   },
   views(results) {
@@ -42,7 +43,8 @@ export const hybrid: Experiment = {
       { title: 'Step', unit: 's', basis: 'simulated', read: (each) => entry(stepSeconds(each), formatSeconds) },
       { title: 'Between hosts in a step', unit: 'bytes', basis: 'counted', read: (each) => entry(crossing(each), formatBytes) },
     ])
-    const lines = systemLines(all, 'simulated', (each) => [crossing(each), stepSeconds(each), `${hostsOf(each)} hosts`])
+    const several = all.filter(({ cell }) => cell.workers > 1)
+    const lines = systemLines(several, 'simulated', (each) => [crossing(each), stepSeconds(each), `${hostsOf(each)} hosts`])
     const axes = { x: { label: 'bytes between hosts in a step', isLog: true }, y: { label: 'time of a step (s)', isLog: true } }
     return { tables: [table], figures: [{ ...about, ...axes, lines, isScatter: true }] }
   },
@@ -53,12 +55,14 @@ export const hybrid: Experiment = {
       [on('owt', workers), on('bsp', workers)],
       [on('owt', workers), on('tp', workers)],
     ] as const
-    const truths = pairs.map(([own, other]) => crossing(own) < crossing(other) && race(own, other).speedup > 1 / (1 + results.error))
+    const truths = pairs.map(([own, other]) => crossing(own) < crossing(other) && results.isFaster(own, other))
     const [hosts, layers] = pairs.map(
       ([own, other]) =>
         `${formatFactor(crossing(own) / crossing(other))} the bytes and is ${formatFactor(race(own, other).speedup)} as fast`,
     )
-    const sentence = `Against bsp on 16 hosts, bsp on 4 hosts with 4 workers each sends ${hosts}, and owt sends ${layers}`
+    const alone = results.standings('hybrid').find(({ cell }) => cell.workers === 1)
+    const ofOne = alone ? `; one worker is ${formatFactor(race(alone, on('bsp', workers)).speedup)} as fast` : ''
+    const sentence = `Against bsp on 16 hosts, bsp on 4 hosts with 4 workers each sends ${hosts}, and owt sends ${layers}${ofOne}`
     return { truths, sentence }
   },
 }

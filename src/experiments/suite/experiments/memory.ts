@@ -1,20 +1,28 @@
 import { formatFactor, formatBytes } from '../../../base/text/format.ts'
 import { race, runsOf, type Standing, standingColumns, timeOf } from '../../compare/answers/standing.ts'
 import { clockOf, entry, tableOf } from '../../publish/section.ts'
+import type { Missing } from '../part-file.ts'
 import { type Experiment, needed, type Results, type Truth, unanimous } from './experiment.ts'
 
 /** The memory of a host, in bytes. Its processes need about a third of it before they have any rows. */
 const limit = 1e9
-/** The size of the rows, as a multiple of `limit`. */
-const multiples = [0.5, 2, 4]
+/** The sizes of the rows are multiples of `limit`. The runs of k-means take minutes, and their time is proportional to the rows. */
 const jobs = [
-  { workload: 'kmeans/blobs', system: 'km-lloyd', rowBytes: 80 },
-  { workload: 'gbt/friedman', system: 'gbt-hist', rowBytes: 200 },
+  { workload: 'kmeans/blobs', system: 'km-lloyd', rowBytes: 80, multiples: [4], isRepeated: false },
+  { workload: 'gbt/friedman', system: 'gbt-hist', rowBytes: 200, multiples: [0.5, 2, 4], isRepeated: true },
 ]
 const places = {
   'one host': { fabric: 'threads', workers: 2 },
   'two hosts': { fabric: 'mpi', workers: 2, emulate: { hosts: 2, megabits: 1000 } },
+  'one worker': { fabric: 'threads', workers: 1 },
 } as const
+
+const rule =
+  'Two workers are threads of one host, or run on two emulated hosts. The statement is confirmed if, on the most rows that two hosts can take, one host is refused, or is slower because it reads from the disk. The page cache of this machine may hide the disk.'
+const sizes = `rows of half, twice and four times a memory limit of ${limit / 1e6} MB for each host`
+
+/** Whether a run was refused for its size, which is a result. */
+export const exceedsMemory = ({ reason }: Missing): boolean => reason.startsWith('memory:')
 
 const multipleOf = ({ of }: Standing): number => (of.rows * jobs.find(({ workload }) => workload === of.workload)!.rowBytes) / limit
 const readsDisk = ({ cell }: Standing): boolean => cell.runs.some((run) => run.inPasses)
@@ -24,8 +32,7 @@ function suffers(results: Results, workload: string): { truth: Truth; text: stri
   const two = needed(results.standings('memory: two hosts', workload).findLast((each) => each.cell.done.length > 0 && multipleOf(each) > 1))
   const one = results.standings('memory: one host', workload).find(({ of }) => of.rows === two.of.rows)
   const isRefused = results.missing.some(
-    (each) =>
-      each.group === 'memory: one host' && each.workload === workload && each.rows === two.of.rows && each.reason.startsWith('memory:'),
+    (each) => each.group === 'memory: one host' && each.workload === workload && each.rows === two.of.rows && exceedsMemory(each),
   )
   const rows = `${workload} at ${multipleOf(two)} times its memory`
   if (isRefused) return { truth: true, text: `refuses ${rows}` }
@@ -39,13 +46,14 @@ export const memory: Experiment = {
   id: 'memory',
   statement: 'Data beyond the memory of one machine needs distribution.',
   surveys: ['principles', 'efficiency'],
-  method: `Five steps of k-means and boosting run on rows of half, twice and four times a memory limit of ${limit / 1e6} MB for each host. Two workers are threads of one host, or run on two emulated hosts. The statement is confirmed if, on the most rows that two hosts can take, one host is refused, or is slower because it reads from the disk. The page cache of this machine may hide the disk.`,
+  method: `Five steps of boosting run on ${sizes}. K-means runs on the largest size, with one seed. ${rule}`,
+  earlier: { 1: { method: `Five steps of k-means and boosting run on ${sizes}. ${rule}` } },
   basis: 'measured',
   part: 'memory',
-  secondsPerRun: 40,
-  cases: () =>
-    jobs.flatMap(({ rowBytes, ...job }) =>
-      multiples.flatMap((multiple) =>
+  secondsPerRun: 25,
+  cases: (seed) =>
+    jobs.flatMap(({ rowBytes, multiples, isRepeated, ...job }) =>
+      (isRepeated || seed === 1 ? multiples : []).flatMap((multiple) =>
         Object.entries(places).map(([group, place]) => ({
           ...job,
           ...place,
@@ -65,7 +73,7 @@ export const memory: Experiment = {
     const about = { name: 'memory', title: 'Rows beyond the memory', caption: `Each host may use ${limit / 1e6} MB.`, runs: runsOf(all) }
     const table = tableOf(about, all, [
       { title: 'Workload', read: ({ of }) => of.workload },
-      { title: 'Workers', read: ({ cell }) => cell.runs[0]!.emulated ?? 'two threads' },
+      { title: 'Workers', read: ({ cell }) => cell.runs[0]!.emulated ?? (cell.workers === 1 ? 'one worker' : 'two threads') },
       { title: 'Rows ÷ memory', unit: '', read: (each) => entry(multipleOf(each), formatFactor) },
       { title: 'Rows are', basis: 'counted', read: (each) => (readsDisk(each) ? 'on the disk' : 'in memory') },
       ...[time, low, high, total],

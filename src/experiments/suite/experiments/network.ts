@@ -1,76 +1,95 @@
-/** Eight systems on eight simulated workers: on a fast link, on a slow one, and with a slow worker. */
-import { formatFactor, formatPercent, formatSeconds } from '../../../base/text/format.ts'
-import { networkProfiles } from '../../../fabric/link-costs.ts'
+/** Eight simulated workers: on a fast link, on a slow one, and with a slow worker. */
+import { formatFactor, formatPercent, joinWords } from '../../../base/text/format.ts'
 import { raceTable, scoreFigures } from '../../compare/answers/first-to-target.ts'
-import { bySpeed, race, type Standing, timeOf, wholeRuns } from '../../compare/answers/standing.ts'
-import type { CompareCase } from '../../compare/spec.ts'
+import { bySpeed, race, type Standing, timeOf, timeText, wholeRuns } from '../../compare/answers/standing.ts'
 import { nameOf } from '../../publish/section.ts'
-import { type Experiment, needed, type Results, scoreRange } from './experiment.ts'
-
-const systems = ['bsp', 'topk', 'ssp', 'asp', 'backup', 'dbs', 'local', 'natc']
-const compressing = ['topk', 'natc']
-const [fast, slow, slowed] = ['network: 1 Gbit/s', 'network: 100 Mbit/s', 'straggler']
-
-const casesWith = (conditions: Partial<CompareCase>): CompareCase[] =>
-  systems.map((system) => ({
-    ...{ workload: 'lenet-5/mnist', system, fabric: 'virtual', workers: 8, until: { epochs: 2 }, reach: 0.97 },
-    ...{ train: { costs: 'measured', evaluateEvery: 24 }, ...conditions },
-  }))
+import { type Experiment, isInGroup, needed, type Results, scoreRange, some } from './experiment.ts'
+import { compressing, fast, linkCases, slow, slowed, standingsIn, stragglerCases } from './network-runs.ts'
 
 function viewsOf(results: Results, titles: Readonly<Record<string, string>>): ReturnType<Experiment['views']> {
   const shown = Object.entries(titles).flatMap(([group, title]) => {
-    const standings = results.standings(group)
+    const standings = standingsIn(results, group)
     return standings.length === 0 ? [] : [[standings, nameOf(group), title] as const]
   })
   return { tables: shown.map((each) => raceTable(...each)), figures: shown.flatMap((each) => scoreFigures(...each)) }
 }
 
-const secondsText = (standing: Standing): string => formatSeconds(timeOf(standing).value)
+const find = (results: Results, group: string, system: string): Standing =>
+  needed(standingsIn(results, group).find(({ cell }) => cell.system === system))
+
+const secondsText = (standing: Standing): string => timeText(timeOf(standing).value)
+
+/** Version 1 has no run on one worker. */
+const aloneText = (results: Results): string =>
+  results.version === 1 ? '' : `; one worker needs ${secondsText(find(results, slow, 'solo'))}`
+
+const networkRule =
+  'The statement is confirmed if bsp reaches 97 % later on the slower link, and a system that compresses is faster than bsp there, both by the margin of a fifth.'
 
 export const network: Experiment = {
   id: 'network',
   statement: 'Traffic delays distributed learning, and compression helps.',
   surveys: ['algorithms', 'principles', 'efficiency'],
-  method:
-    'Eight systems train LeNet-5 for two epochs on eight simulated workers, at 1 Gbit/s and at 100 Mbit/s. The statement is confirmed if bsp reaches 97 % later on the slower link, and a system that compresses is faster than bsp there.',
-  flaw: 'The verdict on compression is withdrawn, because these runs measure two defects of tutti: natc sends each message to every worker, and topk lacks momentum correction.',
+  method: `All compressors and six other systems train LeNet-5 for at most two epochs on eight simulated workers, at 1 Gbit/s and at 100 Mbit/s, beside one worker. A synchronous system learns the same on every link, so it trains only on the slower one, and a short run gives the time of its steps on the other. ${networkRule}`,
+  earlier: {
+    1: {
+      method: `Eight systems train LeNet-5 for two epochs on eight simulated workers, at 1 Gbit/s and at 100 Mbit/s. ${networkRule}`,
+      flaw: 'The verdict on compression is withdrawn, because these runs have only two compressors, and measure two defects of tutti at that time: natc sent each message to every worker, and topk lacked momentum correction.',
+    },
+  },
   basis: 'simulated',
   part: 'network',
   secondsPerRun: 25,
-  cases: () => [
-    ...casesWith({ group: '1 Gbit/s', network: networkProfiles.lan }),
-    ...casesWith({ group: '100 Mbit/s', network: networkProfiles['100mbit'] }),
-  ],
+  cases: linkCases,
   views: (results) => viewsOf(results, { [fast]: 'LeNet-5, 8 workers at 1 Gbit/s', [slow]: 'LeNet-5, 8 workers at 100 Mbit/s' }),
   judge(results) {
-    const [onFast, onSlow] = [fast, slow].map((group) => results.find(group, { system: 'bsp' })) as [Standing, Standing]
-    const best = needed(compressing.map((system) => results.find(slow, { system })).toSorted(bySpeed)[0])
-    const sentence = `bsp reaches 97 % in ${secondsText(onFast)} at 1 Gbit/s and in ${secondsText(onSlow)} at 100 Mbit/s, where ${best.cell.system} with compression needs ${secondsText(best)}`
-    return { truths: [results.isFaster(onFast, onSlow), results.isFaster(best, onSlow)], sentence }
+    const [onFast, onSlow] = [find(results, fast, 'bsp'), find(results, slow, 'bsp')]
+    const tested = results.version === 1 ? ['topk', 'natc'] : compressing
+    const compressed = tested.map((system) => find(results, slow, system)).toSorted(bySpeed)
+    const helps = compressed.map((each) => results.isFaster(each, onSlow))
+    const times = joinWords(compressed.map((each) => `${each.cell.system} (${secondsText(each)})`))
+    const sentence = `bsp reaches 97 % in ${secondsText(onFast)} at 1 Gbit/s and in ${secondsText(onSlow)} at 100 Mbit/s, where it clearly loses to ${helps.filter(Boolean).length} of the compressors ${times}${aloneText(results)}`
+    return { truths: [results.isFaster(onFast, onSlow), some(helps)], sentence }
   },
+}
+
+const stragglerMethod =
+  'Eight systems of the experiment network run again at 1 Gbit/s, with one worker that is three times slower. The statement is confirmed if this delays bsp on the way to 97 %, and asp gets there sooner, both by the margin of a fifth. The final accuracy of asp must also be lower, by more than the range of the seeds.'
+
+function delayOf(results: Results, system: string) {
+  const [even, late] = [find(results, fast, system), find(results, slowed, system)]
+  const [delay, whole] = [race(even, late), race(wholeRuns(even), wholeRuns(late))].map(({ speedup }) => formatFactor(speedup))
+  return { even, late, delay, whole, score: needed(late.cell.score).median }
 }
 
 export const straggler: Experiment = {
   id: 'straggler',
   statement: 'Synchronous workers wait for a slow one; asynchronous workers are faster, but less consistent.',
   surveys: ['efficiency', 'algorithms'],
-  method:
-    'The runs of the experiment network at 1 Gbit/s are repeated with one worker that is three times slower. The statement is confirmed if this delays asp less than bsp on the way to 97 %, and asp scores no higher. Every worker has a fixed share of the steps, so a whole run always waits for the slow one.',
+  method: stragglerMethod,
+  earlier: {
+    1: { method: `${stragglerMethod} Every worker had a fixed share of the steps, so a whole run always waited for the slow one.` },
+  },
   basis: 'simulated',
   part: 'network',
-  cases: () => casesWith({ network: networkProfiles.lan, faults: [{ kind: 'slow', rank: -1, afterOperations: 0, factor: 3 }] }),
+  borrows: ({ group, system }) => isInGroup(group, 'network') && ['bsp', 'asp', 'solo'].includes(system),
+  cases: stragglerCases,
   views: (results) => viewsOf(results, { [slowed]: 'LeNet-5, 1 of 8 workers is slow' }),
   judge(results) {
-    const [bsp, asp] = ['bsp', 'asp'].map((system) => {
-      const [even, late] = [results.find(fast, { system }), results.find(slowed, { system })]
-      const [delay, whole] = [race(even, late).speedup, race(wholeRuns(even), wholeRuns(late)).speedup]
-      return { delay, whole, score: needed(late.cell.score).median, range: scoreRange(late) }
-    })
-    const gap = Math.log(bsp!.delay / asp!.delay)
-    const sentence = `With a slow worker, bsp needs ${formatFactor(bsp!.delay)} as long to reach 97 % and asp ${formatFactor(asp!.delay)}, although their whole runs take ${formatFactor(bsp!.whole)} and ${formatFactor(asp!.whole)} as long; their accuracies are ${formatPercent(bsp!.score)} and ${formatPercent(asp!.score)}`
-    // A lead within the range of the seeds refutes nothing.
-    const lead = asp!.score - bsp!.score
-    const isNoHigher = lead > 0 && lead <= Math.max(asp!.range, bsp!.range) ? undefined : lead <= 0
-    return { truths: [Math.abs(gap) > Math.log1p(results.error) ? gap > 0 : undefined, isNoHigher], sentence }
+    const [bsp, asp] = [delayOf(results, 'bsp'), delayOf(results, 'asp')]
+    const scoresDiffer = Math.abs(bsp.score - asp.score) > Math.max(scoreRange(bsp.late), scoreRange(asp.late))
+    const clauses = [
+      `With a slow worker, bsp needs ${bsp.delay} as long to reach 97 % and asp ${asp.delay}, which is ${secondsText(bsp.late)} and ${secondsText(asp.late)}`,
+      `their whole runs take ${bsp.whole} and ${asp.whole} as long`,
+      `their accuracies of ${formatPercent(bsp.score)} and ${formatPercent(asp.score)} differ by ${scoresDiffer ? 'more' : 'no more'} than the seeds do`,
+    ]
+    return {
+      truths: [
+        results.isFaster(bsp.even, bsp.late),
+        results.isFaster(asp.late, bsp.late),
+        scoresDiffer ? asp.score < bsp.score : undefined,
+      ],
+      sentence: `${clauses.join('; ')}${aloneText(results)}`,
+    }
   },
 }

@@ -1,4 +1,4 @@
-import { joinWords } from '../../../base/text/format.ts'
+import { formatFactor, joinWords } from '../../../base/text/format.ts'
 import { networkProfiles } from '../../../fabric/link-costs.ts'
 import { type Duel, duelFigure, duelTable, rangeText } from '../../compare/answers/crossover.ts'
 import type { CompareCase } from '../../compare/spec.ts'
@@ -10,8 +10,8 @@ const jobs = [
   { workload: 'kmeans/blobs', system: 'km-lloyd' },
   { workload: 'gbt/friedman', system: 'gbt-hist', until: { steps: 20 } },
 ]
-/** The train clock of this workload starts after the seeding, so its times do not show from which size on more workers win. */
-const partlyTimed = 'kmeans/blobs'
+/** In version 1, the train clock of k-means started after the seeding. */
+const isPartlyTimed = ({ version }: Results, workload: string | undefined): boolean => version === 1 && workload === 'kmeans/blobs'
 const flaw =
   'The train times of k-means leave out its seeding, which needs most of its all-reduces, so they do not show when more hosts win.'
 const fourHosts = { fabric: 'virtual', workers: 8, threadsPerProcess: 2 } as const
@@ -32,7 +32,16 @@ function duelOf(results: Results, workload: string, name: Place, against: Place)
   const pairs = results
     .standings(`rows: ${name}`, workload)
     .flatMap((own) => baselines.filter(({ of }) => of.rows === own.of.rows).map((baseline) => [own, baseline] as const))
-  return { name, against, pairs }
+  return { name, against, pairs, error: results.error }
+}
+
+/** A slower processor leaves more work to divide, while the histograms take as long to send. */
+function boostingText([four, one]: Duel['pairs'][number]): string {
+  const gains = four.cell.done.flatMap(({ seed, trainSeconds }) =>
+    one.cell.done.filter((run) => run.seed === seed).map((run) => run.trainSeconds / trainSeconds),
+  )
+  const range = `${formatFactor(Math.min(...gains))} to ${formatFactor(Math.max(...gains))}`
+  return `The result for boosting depends on the speed of the processor: on the most rows, its seeds range from ${range}`
 }
 
 /** Equal workers show what the network costs, and more hosts show what machines add. */
@@ -52,8 +61,8 @@ export const rows: Experiment = {
   statement: 'One machine wins on small data, and many on large data.',
   surveys: ['principles', 'efficiency'],
   method:
-    'Least squares, k-means and 20 rounds of boosting run on 1,000 to 1,000,000 rows. One worker, two threads and two emulated hosts are measured. One host against four, with two threads each, is simulated. The statement is confirmed if, for all three, two threads beat two hosts on the fewest rows, including the start, and four hosts at 1 Gbit/s beat one on the most rows.',
-  flaw,
+    'Least squares, k-means and 20 rounds of boosting run on 1,000 to 1,000,000 rows. One worker, two threads and two emulated hosts are measured. One host against four, with two threads each, is simulated. The statement is confirmed if, for all three, two threads beat two hosts on the fewest rows, including the start, and four hosts at 1 Gbit/s beat one on the most rows. A simulated time must be shorter by the margin of a fifth.',
+  earlier: { 1: { flaw } },
   basis: 'measured and simulated',
   part: 'rows',
   secondsPerRun: 4,
@@ -71,7 +80,7 @@ export const rows: Experiment = {
       }),
     )
     const noted = <T extends Table | Figure>(view: T): T =>
-      view.runs[0]?.workload === partlyTimed ? { ...view, caption: `${view.caption} ${flaw}` } : view
+      isPartlyTimed(results, view.runs[0]?.workload) ? { ...view, caption: `${view.caption} ${flaw}` } : view
     return { tables: shown.map((each) => noted(duelTable(...each))), figures: shown.map((each) => noted(duelFigure(...each))) }
   },
   judge(results) {
@@ -80,9 +89,9 @@ export const rows: Experiment = {
     const large = all('four hosts at 1 Gbit/s', 'one host')
     const wins = large.map(({ pairs }) => results.isFaster(...needed(pairs.at(-1))))
     const sizes = joinWords(
-      jobs.flatMap(({ workload }, at) => (workload === partlyTimed ? [] : `${rangeText(large[at]!)} for ${workload}`)),
+      jobs.flatMap(({ workload }, at) => (isPartlyTimed(results, workload) ? [] : `${rangeText(large[at]!)} for ${workload}`)),
     )
-    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads; four hosts at 1 Gbit/s beat one ${sizes}`
+    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads; four hosts at 1 Gbit/s beat one ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
     return { truths: [unanimous(small), unanimous(wins)], sentence }
   },
 }

@@ -9,7 +9,7 @@ import type { Case, Cell } from '../../compare/verdict/case.ts'
 import { entry, tableOf } from '../../publish/section.ts'
 import { type Experiment, isInGroup, needed, pointOf } from './experiment.ts'
 
-/** The errors that the simulator may have, and the difference of two real times whose order it must keep. */
+/** The errors that the simulator may have, and the difference of two real times whose order it must keep: the margin of all verdicts. */
 export const tolerance = { median: 0.1, largest: 0.25, order: 0.2 }
 
 const links = [
