@@ -83,6 +83,7 @@ it('a row of 20 columns takes 48 bytes, or 80 if memory is left', () => {
     heldOut: 0.1,
     splits: 'hessian',
     parallel: 'rows',
+    copies: true,
     votes: 20,
   } as const
   const shape = {

@@ -30,20 +30,36 @@ const growerWords = wordsOf(2 * numFloats, [
   ['bins', 'width', 'columnBins', 'columnStep', 'rowStep', 'numColumns', 'numFeatures', 'used', 'kinds', 'owners', 'places', 'ranking'],
   ['directions', 'misses', 'unseen', 'cuts', 'isFloat64', 'lowest', 'highest', 'hasAllEnds', 'codes', 'codeWidth', 'codeSums', 'links'],
   ['numLinks', 'numCodes'],
-  ['maxLeaves', 'maxDepth', 'minRows', 'maxJobs', 'maxFailures', 'numSampled', 'sampled', 'sampledSlot', 'seed', 'tree'],
+  ['maxLeaves', 'maxDepth', 'minRows', 'maxJobs', 'isThrifty', 'maxFailures', 'numSampled', 'sampled', 'sampledSlot', 'seed', 'tree'],
   ['rank', 'worldSize', 'blocks', 'firstColumn', 'endColumn', 'firstSummed', 'numSummed', 'stride'],
-  ['packedBytes', 'boxBytes', 'outbox', 'inbox', 'sampleBins', 'sampleRows', 'numSampleRows', 'pairs', 'rows', 'spare'],
+  [
+    'hasTotals',
+    'splitBytes',
+    'starts',
+    'cursors',
+    'outbox',
+    'inbox',
+    'sampleBins',
+    'sampleRows',
+    'numSampleRows',
+    'pairs',
+    'rows',
+    'spare',
+  ],
   ['nodes', 'histograms', 'histogramBytes', 'rules', 'scratch', 'counts', 'work', 'leaves', 'jobs', 'searched', 'features', 'thresholds'],
   ['children', 'sets', 'gains', 'values', 'numLeaves', 'numSets', 'numJobs', 'numSearched', 'numNodes', 'numHistograms'],
   ['meeting', 'polls', 'numMessages', 'numWords', 'numArrivals', 'numFailures', 'awaited'],
 ])
 export const nodeWords = {
-  finder: 17,
+  finder: 9,
   ...wordsOf(22, [
     ['task', 'gradient', 'hessian', 'count', 'start', 'middle', 'end', 'otherStart', 'otherMiddle', 'otherEnd', 'histogram'],
   ]),
 }
 const nodeBytes = 168
+
+/** The size of a split in a message. */
+export const splitBytes = { ordered: 40, withCategories: 72 } as const
 
 export const messageKinds = { sums: 1, splits: 2 } as const
 export const tasks = { sum: 0, split: 1, count: 2 } as const
@@ -58,6 +74,8 @@ export type GrowerFields = { readonly [Name in keyof typeof growerWords]?: numbe
 export interface GrowerShape {
   /** The number of columns of bins. */
   readonly width: number
+  /** The number of columns in a worker's histograms (default: one block). */
+  readonly ownWidth?: number
   readonly maxLeaves: number
   /** The number of nodes that one pass may work on. */
   readonly maxJobs: number
@@ -72,12 +90,12 @@ export const recordBytes = (maxLeaves: number): number => treeOffset(maxLeaves) 
 
 export type GrowerMemory = ReturnType<typeof layOutGrower>
 
-export function layOutGrower({ width, maxLeaves, maxJobs, worldSize, blocks }: GrowerShape, allocate: Allocate) {
-  const histogramBytes = 4 * columnLength * Math.ceil(width / Math.max(blocks, 1))
+export function layOutGrower({ width, ownWidth, maxLeaves, maxJobs, worldSize, blocks }: GrowerShape, allocate: Allocate) {
+  const histogramBytes = 4 * columnLength * (ownWidth ?? Math.ceil(width / Math.max(blocks, 1)))
   const numHistograms = maxJobs > 1 ? 2 * maxLeaves + 1 : maxLeaves
-  const boxBytes = maxJobs * (16 + 4 * columnLength + (blocks > 0 ? histogramBytes : 0))
+  const boxBytes = maxJobs * (blocks > 0 ? 16 * worldSize + 4 * columnLength * (width + 1) : 2 * splitBytes.withCategories)
   return {
-    ...{ maxLeaves, maxJobs, worldSize, blocks, histogramBytes, boxBytes },
+    ...{ maxLeaves, maxJobs, worldSize, blocks, histogramBytes },
     state: allocate('float64', 64, 'state of a tree'),
     meeting: allocate('float64', 1, 'arrivals of threads'),
     nodes: allocate('uint8', 2 * numHistograms * nodeBytes, 'nodes'),
@@ -86,8 +104,10 @@ export function layOutGrower({ width, maxLeaves, maxJobs, worldSize, blocks }: G
     scratch: allocate('int32', columnLength * width, 'histogram'),
     counts: allocate('int32', columnLength * width, 'numbers of rows'),
     work: allocate('int32', 4 * numBins, 'scratch for one column'),
-    outbox: allocate('uint8', Math.max(blocks, 1) * boxBytes, 'sent histograms'),
-    inbox: allocate('uint8', worldSize * boxBytes, 'received histograms'),
+    outbox: allocate('uint8', boxBytes, 'sent histograms'),
+    inbox: allocate('uint8', boxBytes, 'received histograms'),
+    starts: allocate('int32', worldSize + 1, 'starts of messages'),
+    cursors: allocate('int32', worldSize, 'written parts of messages'),
     leaves: allocate('int32', maxLeaves, 'leaves'),
     jobs: allocate('int32', maxJobs, 'planned nodes'),
     searched: allocate('int32', 2 * maxJobs, 'searched nodes'),

@@ -133,6 +133,8 @@ export interface Sums {
   broadcast(values: NumericArray, root?: number): Task
   /** Replaces each value with its minimum over all workers. No value may be NaN. */
   min(values: NumericArray): Task
+  /** Sends to the worker `distance` ranks ahead on a ring, and receives from the one as far behind. Both ends of a message pass its exact length. */
+  shift(distance: number, sent: Uint8Array, received: Uint8Array): Task
   /** For two workers: exchanges `length` bytes, which both must agree on. The arrays may be shorter. */
   swap(sent: Uint8Array, received: Uint8Array, length: number): Task
   /** Returns the bytes of all workers, by rank. Their lengths may differ. */

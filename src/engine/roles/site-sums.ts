@@ -9,6 +9,7 @@ import type { RoleJob } from '../job/job.ts'
 import { ownAllReduce } from '../program/parts.ts'
 import type { Sums, Task } from './role.ts'
 import type { RoleClock } from './role-clock.ts'
+import { siteShift } from './site-shift.ts'
 
 /** The size of the staging buffer of {@link siteSums}. */
 export const stagingBytes = 2 ** 20
@@ -121,6 +122,7 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
       yield* reduce(staged, block)
       into.set(block as never)
     },
+    shift: siteShift(comm, staging, clock),
     *swap(sent, received, length): Task {
       for (let start = 0; start < length; start += stagingBytes / 2) {
         // V8 copies shared memory quickly only between multiples of 8 bytes.

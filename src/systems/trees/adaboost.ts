@@ -1,4 +1,5 @@
-import { layOutRounds, offersLength, openRounds } from './parts/adaboost-site.ts'
+import { layOutRounds, openRounds } from './parts/adaboost-site.ts'
+import { offersLength } from './parts/best-stump.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { committeeSystem } from './parts/vote-options.ts'
 
@@ -25,7 +26,7 @@ export const boostAdaboost = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the weighted error of the last tree',
-  bytesPerStep: '16·(11 + 2K + 2/p)·(p−1) for stumps of K classes, and otherwise 0',
+  bytesPerStep: '16·(11 + 2K + 2/p)·(p−1) for stumps of K classes, or 16·(14 + 2K)·(p−1)/p from 8 workers on; 0 for other trees',
   workloads: ['boosting/waveform', 'boosting/covtype'],
   deviations: ['A column is encoded with at most 4095 bins. Values in the same bin cannot be separated.'],
   tuning: 'Raise `depth` if the error stays near that of guessing. Lower `learningRate` if the error rises quickly from tree to tree.',

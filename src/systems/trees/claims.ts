@@ -118,12 +118,12 @@ export const trees: Readonly<Record<string, readonly Claim[]>> = {
       source: 'LightGBM documentation, parallel learning',
       isUnconfirmed: true,
       setup: '20,000 generated rows with 200 features on 4 workers',
-      baseline: 'parallel: rows',
-      control: { name: 'dividing the rows', systemOptions: { parallel: 'rows' } },
+      baseline: 'parallel: rows, with histograms instead of copies of the table',
+      control: { name: 'dividing the rows', systemOptions: { parallel: 'rows', copies: false } },
       isCounted: true,
       figures: { bytes: { says: 'dividing the columns sends # % of the bytes', below: 100, atMost: 10 } },
       async observe({ own, run }) {
-        const by = (parallel: string) => ({ ...wide, steps: 10, systemOptions: { parallel } })
+        const by = (parallel: string) => ({ ...wide, steps: 10, systemOptions: { parallel, copies: false } })
         return { bytes: (100 * bytesSent(await own.run(by('columns')))) / bytesSent(await run(by('rows'))) }
       },
     }),
@@ -132,7 +132,7 @@ export const trees: Readonly<Record<string, readonly Claim[]>> = {
       source: 'Meng et al. 2016, abstract',
       isUnconfirmed: true,
       setup: '10 votes for 200 generated features on 4 workers',
-      baseline: 'parallel: rows',
+      baseline: 'parallel: rows, with histograms instead of copies of the table',
       control: { name: 'dividing the rows' },
       isCounted: true,
       figures: {
@@ -140,7 +140,7 @@ export const trees: Readonly<Record<string, readonly Claim[]>> = {
         lost: { says: 'a test AUC # points lower', atMost: 0.3 },
       },
       async observe({ run, isControl }) {
-        const all = await run(wide)
+        const all = await run({ ...wide, systemOptions: { copies: false } })
         const voting = isControl ? all : await run({ ...wide, systemOptions: { parallel: 'voting', votes: 10 } })
         const { x, y, d } = arraysOf(await all.testRows(10_000))
         const [own, other] = [voting, all].map(({ learned }) => rocAucScore(y, scoresOf(boostedTreesFrom(learned as State), x, d)))

@@ -9,13 +9,13 @@ import { defineRoleSystem, option } from '../define.ts'
  *
  *   F = F₀                                                   prior: log-odds of the classes, or the mean
  *   repeat:  g_i, h_i ← loss′, loss″ at F(x_i)               each worker for its rows
- *            H[f][b] = Σ (g, h) of the rows in bin b of f    one message has the histograms of several leaves
+ *            H[f][b] = Σ (g, h) of the rows in bin b of f    one reduce-scatter has the histograms of several leaves
  *            split by G_L²/(H_L+λ) + G_R²/(H_R+λ), best leaf first; the workers exchange their best splits
  *            F ← F − η·G/(H+λ) in every leaf
  *
  *   small tables        a worker gets the bins of all rows, and grows the trees of some classes, or searches some columns
  *   parallel: columns   a worker has some columns of all rows, so no histogram is sent;
- *                       the owner of the best split sends one bit per row: left or right
+ *                       the owner of the best split broadcasts one bit per row: left or right
  *   parallel: voting    a worker votes for the k features that split its own rows best;
  *                       only the histograms of the 2k features with the most votes are summed
  */
@@ -39,9 +39,10 @@ export const gbtHist = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the mean loss of the training rows, or of the held-out rows',
   bytesPerStep:
-    'about K·leaves·d·256·8·(p−1)/p for K outputs, or twice that for two workers and few features; on small tables, up to 12·K·rows·(p−1)/p²; ' +
-    'by columns, K·(r/8 + 8(leaves−1))·(p−1)/p, where r is the sum of the rows of all split nodes; ' +
-    'with k votes, K·(2·leaves−3)·(256·8·⌈2k/p⌉ + 8k)·(p−1); each plus the best splits',
+    'about K·leaves·d·256·8·(p−1)/p for K outputs, or twice that for two workers and few features; ' +
+    'on small tables, 8·rows·(p−1)/p for one output, or about 6·K·rows·log₂(p)/p; ' +
+    'by columns, K·r/8·(p−1)/p, where r is the sum of the rows of all split nodes; ' +
+    'with k votes, K·(2·leaves−3)·(256·8·2k/p + 4k)·(p−1); each plus about 80·K·leaves·log₂(p) for the best splits',
   faultOutcome: 2,
   workloads: ['boosting/ringnorm', 'boosting/covtype', 'boosting/waveform', 'boosting/wide'],
   deviations: [
@@ -100,12 +101,18 @@ export const gbtHist = defineRoleSystem({
         doc: 'workers have different rows, different columns, or different rows and vote on the features whose histograms they sum',
       }),
     ),
+    copies: option.later(
+      option.boolean({
+        default: true,
+        doc: 'with parallel rows: every worker may get the bins of a small table, instead of summing histograms',
+      }),
+    ),
     votes: option.later(
       option.integer({ default: 20, min: 1, doc: 'k, for voting: number of features that a worker votes for in each leaf' }),
     ),
   },
   metric: { name: 'loss', better: 'lower' },
-  sendsMessages: ({ worldSize, options }) => worldSize > 2 || options.parallel === 'columns',
+  outboxBytes: 0,
   worksInKernels: true,
   statisticLength: () => 1,
   layOut: layOutPairs,

@@ -50,11 +50,11 @@ describe('gbt-hist', () => {
   })
 
   it('sends each worker only the histograms of the features that it searches', async () => {
-    const spec = { system: 'gbt-hist', data: rings, workers: 4, systemOptions: { depth: 2, minRows: 1 } }
+    const spec = { system: 'gbt-hist', data: rings, workers: 4, systemOptions: { depth: 2, minRows: 1, copies: false } }
     const bytesUpTo = async (maxSteps: number) => bytesExcept(await learn({ ...spec, maxSteps }), 'agree')
     const sums = (await bytesUpTo(2)) - (await bytesUpTo(1))
-    // Each of 4 workers sends to 3 others: 5 columns of 2 histograms, and one column of counts for each of 4 jobs.
-    const histograms = 4 * 3 * (2 * 5 + 4) * 256 * 8
+    // Each of 20 columns of 2 histograms comes from 3 other workers, and so does one column of counts for each of 3 splits.
+    const histograms = 3 * (2 * 20 + 3) * 256 * 8
     expect(sums).toBeGreaterThan(0.9 * histograms)
     expect(sums).toBeLessThan(1.1 * histograms)
   })

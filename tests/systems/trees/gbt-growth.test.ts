@@ -55,7 +55,7 @@ it.each([3, 12])('grows the tree of an exhaustive search on columns of %i values
     open.push(...open.pop()!.sides.map(searched))
   }
   for (const workers of [1, 2, 3]) {
-    const systemOptions = { leaves, minRows, l2, learningRate: 1 }
+    const systemOptions = { leaves, minRows, l2, learningRate: 1, copies: workers < 3 }
     const spec = {
       system: 'gbt-hist',
       data: datasetOf(x, y),
@@ -80,7 +80,7 @@ it.each([
 ])('grows the trees of one worker on sorted rows: %j', slow, async ({ rows, width, classes, workers }) => {
   const target = Int32Array.from(upTo(rows), (row) => Math.floor((classes * row) / rows))
   const table = datasetOf(tableOf(rows, width, 7), target)
-  expect((await learn(table, workers)).state).toEqual((await learn(table, 1)).state)
+  expect((await learn(table, workers, { copies: classes > 2 || workers === 2 })).state).toEqual((await learn(table, 1)).state)
 })
 
 // Threads divide the columns, the classes or the rows, depending on these sizes.

@@ -91,7 +91,12 @@ describe.each(cases)('%s', slowExcept(0), (_, rowsOf, options, spec = {}) => {
   it('give the trees of one worker by rows, by columns, and if all features are elected', async () => {
     const rows = rowsOf()
     const { state } = await learn(rows, options, { ...spec, workers: 1 })
-    for (const workers of [2, 3]) expect((await learn(rows, options, { ...spec, workers })).state).toEqual(state)
+    for (const [workers, copies] of [
+      [2, true],
+      [3, true],
+      [3, false],
+    ] as const)
+      expect((await learn(rows, { ...options, copies }, { ...spec, workers })).state).toEqual(state)
     for (const workers of [2, 5])
       expect((await learn(rows, { ...options, parallel: 'columns' }, { ...spec, workers })).state).toEqual(state)
     expect((await learn(rows, { ...options, parallel: 'voting' }, spec)).state).toEqual(state)
@@ -102,9 +107,9 @@ describe('by columns', () => {
   it('sends one bit for each row of a split node, and no histogram', async () => {
     // The two levels of the tree split all rows twice, and search three nodes.
     const [r, p, splits] = [2 * 1200, 3, 3]
-    const bits = (await bytesOfRound(wide, { parallel: 'columns', depth: 2 })) - (splits * 72 + 2 * 8) * p * (p - 1)
-    expect(bits).toBeGreaterThanOrEqual((r / 8 + 8 * splits) * (p - 1))
-    expect(bits).toBeLessThanOrEqual((r / 8 + 8 * splits + 1) * (p - 1))
+    const bits = (await bytesOfRound(wide, { parallel: 'columns', depth: 2 })) - splits * 40 * p * (p - 1)
+    expect(bits).toBeGreaterThanOrEqual((r / 8) * (p - 1))
+    expect(bits).toBeLessThanOrEqual((r / 8 + 1) * (p - 1))
   })
 
   it('needs a column for each worker', async () => {
@@ -130,8 +135,8 @@ describe('voting', () => {
 
   it('sends only the histograms of the 2k elected features', async () => {
     const [leaves, k, p] = [4, 2, 3]
-    const formula = (2 * leaves - 3) * (256 * 8 * Math.ceil((2 * k) / p) + 8 * k) * (p - 1) * p
-    const bestSplits = ((2 * leaves - 3) * 72 + (leaves - 1) * 8) * p * (p - 1)
+    const formula = (2 * leaves - 3) * (256 * 8 * 2 * k + 4 * k * p) * (p - 1)
+    const bestSplits = (2 * leaves - 3) * 40 * p * (p - 1)
     // The sums of the root, the rows of each left child, and the loss with the two flags of a step.
     const sums = 2 * (3 * 4 + 8 * (leaves - 1) + 24) * (p - 1)
     expect(await bytesOfRound(wide, { parallel: 'voting', votes: k, leaves, minRows: 1 })).toBe(formula + bestSplits + sums)
@@ -168,7 +173,7 @@ describe.each(['columns', 'voting'])('%s', slow, (parallel) => {
 it('keeps the fingerprint of the checkpoints that were written before it had the option parallel', async () => {
   const out = join(folder, 'released')
   const { config } = await learn(amounts, {}, { out, workers: 1, maxSteps: 1 })
-  const { features, parallel: _, votes: __, ...released } = config.systemOptions
+  const { features, copies, parallel: _, votes: __, ...released } = config.systemOptions
   const hash = createHash('sha256').update(JSON.stringify(['gbt-hist', released, 12, undefined]))
   expect(readFileSync(join(out, 'checkpoint', 'latest.json'), 'utf8')).toContain(hash.digest('hex'))
 })

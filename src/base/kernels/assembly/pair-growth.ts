@@ -55,9 +55,27 @@ function listJobs(g: Grower, best: Node): void {
   const most = min(g.maxJobs, min(2 * (g.maxLeaves - g.numLeaves) - 1, g.maxLeaves) - ahead)
   const leastGain = min(g.likelyGain, 0.8 * best.gain)
   setInt(g.jobs, g.numJobs++, changetype<i32>(best))
+  if (g.isThrifty) {
+    // The descendants of these nodes will take most of the remaining leaves.
+    listBestJobs(g, min(most, (g.maxLeaves - g.numLeaves - ahead) / 3 + 1), leastGain)
+    return
+  }
   for (let i = 0; i < g.numNodes && g.numJobs < most; i++) {
     const node = nodeAt(g, i)
     if (node != best && node.task != Task.none && node.gain > leastGain) setInt(g.jobs, g.numJobs++, changetype<i32>(node))
+  }
+}
+
+/** Fills the list after its first job with the nodes that have the highest gains. */
+function listBestJobs(g: Grower, most: i32, leastGain: f64): void {
+  for (let i = 0; i < g.numNodes && most > 1; i++) {
+    const node = nodeAt(g, i)
+    const toBeat = g.numJobs == most ? listed(g.jobs, most - 1).gain : leastGain
+    if (node == listed(g.jobs, 0) || node.task == Task.none || node.gain <= toBeat) continue
+    g.numJobs = min(g.numJobs + 1, most)
+    let at = g.numJobs - 1
+    for (; at > 1 && listed(g.jobs, at - 1).gain < node.gain; at--) setInt(g.jobs, at, intAt(g.jobs, at - 1))
+    setInt(g.jobs, at, changetype<i32>(node))
   }
 }
 

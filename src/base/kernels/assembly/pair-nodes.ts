@@ -19,11 +19,6 @@ export const enum Message { none, sums, splits }
 export class Split {
   gain: f64
   threshold: f64
-  /** A bit set of the categories that go left. */
-  set0: u64
-  set1: u64
-  set2: u64
-  set3: u64
   feature: i32
   /** The highest bin that goes left, or -1 for categories. */
   bin: i32
@@ -32,6 +27,11 @@ export class Split {
   leftHessian: i32
   /** The rank that found the split. */
   finder: i32
+  /** A bit set of the categories that go left. It comes last, so that messages can leave it out. */
+  set0: u64
+  set1: u64
+  set2: u64
+  set3: u64
 }
 
 @unmanaged
@@ -109,6 +109,8 @@ export class Grower {
   maxDepth: i32
   minRows: i32
   maxJobs: i32
+  /** Whether a needless job costs more than a message. */
+  isThrifty: i32
   maxFailures: i32
   // The features that may split a node: how many, and a byte for each that is valid for the node with `sampledSlot`.
   numSampled: i32
@@ -125,8 +127,12 @@ export class Grower {
   firstSummed: i32
   numSummed: i32
   stride: i32
-  packedBytes: usize
-  boxBytes: i32
+  /** Whether the inbox has the sum of all messages. */
+  hasTotals: i32
+  splitBytes: i32
+  /** Where the message of each block starts in the outbox, and how far it is written. */
+  starts: usize
+  cursors: usize
   outbox: usize
   inbox: usize
   sampleBins: usize

@@ -4,7 +4,7 @@
 export { countClasses, drawSpacedRows, packCodes, pickColumn } from './bin-sample'
 export { lastSplitScore } from './grow-tree'
 export { finishPairTree, growPairsAlone, partPairRows, planPairJobs, search as searchPairNode, settleOwnJob, startPairTree, writePairTree } from './pair-growth'
-export { readPairJobs, readPairSplits, writePairJobs, writePairSplits } from './pair-messages'
+export { mergePairSplits, readPairJobs, readPairSplits, writePairJobs, writePairSplits } from './pair-messages'
 export { scorePairColumns, searchPairs } from './pair-search'
 export { growPairsInPlace, nextPairMessage } from './pair-threads'
 export { raiseWrong, stumpError } from './reweight'

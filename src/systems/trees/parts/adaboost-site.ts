@@ -1,19 +1,18 @@
 import type { ImpurityLimits } from '../../../base/kernels/impurity.ts'
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
-import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import { sumOf } from '../../../base/sums.ts'
-import { ownAllReduce } from '../../../engine/program/parts.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
+import { bestStump } from './best-stump.ts'
 import { placeIn } from './coded-rows.ts'
 import { committeeFrom, GrowingCommittee } from './committee.ts'
 import { codeTogether, layOutForest } from './forest-site.ts'
 import { drawByWeight, growTree, hard, wholeTree } from './grow-impurity.ts'
 import { noBetterThanGuessing } from './samme.ts'
-import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
+import { leafOf, type Tree } from './tree.ts'
 import type { Values } from './value-kind.ts'
 
 /** Options of AdaBoost, as its system declares them. */
@@ -35,9 +34,6 @@ export function layOutRounds(shape: RoleShape, allocate: Allocate) {
     ownWeights: forest.sums.map(() => allocate('float64', shape.classes > 0 ? 0 : shape.rows, 'weights of a regression')),
   }
 }
-
-/** Each worker fills its own part of a sum with its best stump: the score, the gain, the number of words, and the words. */
-export const offersLength = ({ classes, worldSize }: RoleShape): number => (11 + 2 * classes) * worldSize
 
 /** AdaBoost, a round at a time. When resuming, it restores the row weights from the saved trees. */
 export function* openRounds(site: Site<unknown, RoundOptions>) {
@@ -92,18 +88,10 @@ export function* openRounds(site: Site<unknown, RoundOptions>) {
     const limits = { ...wholeTree, features: d, depth: options.depth, ...(isSpread && columnsOfRound(t)) }
     const own = growTree(kernels, rows, K, growth, limits)
     if (!isSpread) return { tree: hard(own), gains: growth.gains.slice() }
-    const offers = site.statistic.fill(0)
-    const size = offers.length / p
-    const words = new Int32Array(encodeTree(hard(own)).buffer)
     const score = own.feature.length > 0 ? exportsOn(w).lastSplitScore() : -1
-    offers.set([score, sumOf(growth.gains), words.length, ...words], rank * size)
-    yield* site.sumStatistic(ownAllReduce(site.reproducible))
-    const columnOf = (at: number): number => Math.max(offers[at + 6], ~offers[at + 6])
-    let best = 0
-    for (let at = size; at < offers.length; at += size) if ((offers[at] - offers[best] || columnOf(best) - columnOf(at)) > 0) best = at
-    const [tree] = decodeTrees(bytesOf(new Int32Array(offers.subarray(best + 3, best + 3 + offers[best + 2]))))
+    const { tree, gain } = yield* bestStump(site, { tree: hard(own), gain: sumOf(growth.gains) }, score)
     const gains = new Float64Array(d)
-    for (const f of tree.feature) gains[f < 0 ? ~f : f] = offers[best + 1]
+    for (const f of tree.feature) gains[f < 0 ? ~f : f] = gain
     return { tree, gains }
   }
 

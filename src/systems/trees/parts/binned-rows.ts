@@ -156,8 +156,8 @@ function* sampleOf(site: Site<BinMemory>, kernels: TreeKernels, isDivided: boole
   const blocks = upTo(worldSize).map((to) => blockRange(data.width, worldSize, to))
   const sent = blocks.map((block) => picked.subarray(block.start * rows.length, block.end * rows.length))
   const parts = Array.from(counts, (count, from) => (from === rank ? sent[rank] : new Stored(count * width)))
-  const longest = Math.max(...counts) * Math.ceil(data.width / worldSize) * Stored.BYTES_PER_ELEMENT
-  yield* allToAll(site, sent.map(bytesOf), parts.map(bytesOf), longest)
+  const lengthOf = (from: number, to: number): number => counts[from] * (blocks[to].end - blocks[to].start) * Stored.BYTES_PER_ELEMENT
+  yield* allToAll(site, sent.map(bytesOf), parts.map(bytesOf), lengthOf)()
   const piecesOf = (f: number): Values[] => parts.map((part) => columnOf(part, f))
   return upTo(width).map((f) => concatenate<Values>(Stored, piecesOf(f)))
 }

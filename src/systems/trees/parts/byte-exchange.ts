@@ -1,26 +1,57 @@
-/** Exchanges bytes between all workers, with one message for each pair and direction. */
+/** Exchanges bytes between all workers, in a number of messages that grows with the logarithm of their number. */
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import type { U8 } from '../../../base/memory/dtype.ts'
+import { sumOf } from '../../../base/sums.ts'
+import { upTo } from '../../../base/up-to.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 
-const exchangeTag = 1
-
-/**
- * Copies the start of `sent[r]` to worker r, and fills the start of `received[r]` from it. The arrays of a worker's own rank are ignored.
- * @param length - The number of bytes, which all workers must agree on. Arrays may be shorter.
- */
-export function allToAll(site: Site, sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {
-  const { rank, worldSize } = site
-  return worldSize === 2 ? site.swap(sent[1 - rank], received[1 - rank], length) : post(site, sent, received, length)
+/** One message in each direction. The `parts` are copied to `outgoing` first. */
+interface Round {
+  readonly distance: number
+  readonly parts: readonly Uint8Array[]
+  readonly outgoing: Uint8Array
+  readonly incoming: Uint8Array
 }
 
-function* post(site: Site, sent: readonly Uint8Array[], received: readonly Uint8Array[], length: number): Task {
-  const { rank, worldSize: p, send, receive } = site
-  if (length === 0) return
-  for (let to = (rank + 1) % p; to !== rank; to = (to + 1) % p) yield* send(to, exchangeTag, sent[to].subarray(0, length))
-  for (let from = 0; from < p; from++)
-    if (from !== rank) received[from].set((yield* receive(exchangeTag, from)).bytes.subarray(0, received[from].length))
+/**
+ * Returns a task that copies the start of `sent[r]` to worker r, and fills the start of `received[r]` from it. The arrays of a worker's own
+ * rank are ignored. A part for the worker j ranks ahead is passed on once for each bit of j.
+ * @param lengthOf - The number of bytes between any two workers
+ * @see Bruck et al., Efficient algorithms for all-to-all communications in multiport message-passing systems, 1997
+ */
+export function allToAll(
+  { rank, worldSize: p, shift }: Site,
+  sent: readonly Uint8Array[],
+  received: readonly Uint8Array[],
+  lengthOf: (from: number, to: number) => number,
+): () => Task {
+  const ahead = (ranks: number): number => (rank + ranks + p) % p
+  /** For each j, the part that this worker has at present. */
+  const held = upTo(p).map((j) => sent[ahead(j)].subarray(0, lengthOf(rank, ahead(j))))
+  if (p === 2) {
+    const incoming = received[1 - rank].subarray(0, lengthOf(1 - rank, rank))
+    return () => shift(1, held[1], incoming)
+  }
+  const rounds: Round[] = []
+  for (let distance = 1; distance < p; distance *= 2) {
+    const moved = upTo(p).filter((j) => (j & distance) !== 0)
+    const parts = moved.map((j) => held[j])
+    const lengths = moved.map((j) => {
+      const covered = j % (2 * distance)
+      return lengthOf(ahead(-covered), ahead(j - covered))
+    })
+    const incoming = new Uint8Array(sumOf(lengths))
+    for (let i = 0, at = 0; i < moved.length; at += lengths[i++]) held[moved[i]] = incoming.subarray(at, at + lengths[i])
+    rounds.push({ distance, parts, incoming, outgoing: new Uint8Array(sumOf(parts.map((part) => part.length))) })
+  }
+  return function* () {
+    for (const { distance, parts, outgoing, incoming } of rounds) {
+      for (let i = 0, at = 0; i < parts.length; at += parts[i++].length) outgoing.set(parts[i], at)
+      yield* shift(distance, outgoing, incoming)
+    }
+    for (let j = 1; j < p; j++) received[ahead(-j)].set(held[j])
+  }
 }
 
 /**
@@ -31,23 +62,27 @@ export function joinRows(site: Site, own: ArrayBufferView, all: ArrayBufferView,
   const { rank, worldSize, inPlace, blocks, ownRows } = site
   const { copyBytes } = exportsOn(all)
   const parts = blocks.map(({ start, end }) => bytesOf(all).subarray(start * rowBytes, end * rowBytes))
+  const lengths = parts.map((part) => part.length)
+  const joined = bytesOf(all).subarray(0, sumOf(lengths)) as U8
   return function* () {
     inPlace?.meet(ownRows * rowBytes, 1)
     for (let from = 0; from < worldSize; from++)
       if (inPlace || from === rank)
         copyBytes(own.byteOffset + (from - rank) * (inPlace?.stride ?? 0), parts[from].byteOffset, parts[from].length)
-    if (!inPlace) yield* allToAll(site, Array(worldSize).fill(parts[rank]), parts, ownRows * rowBytes)
+    // A shift does not copy this worker's own rows back.
+    if (!inPlace) yield* worldSize === 2 ? site.shift(1, parts[rank], parts[1 - rank]) : site.gatherBlocks(joined, lengths)
   }
 }
 
-/** Like `site.gather`, but with code that boosting runs anyway. Compiling another collective takes a large part of a short fit. */
+/** Like `site.gather`, but few workers use code that boosting runs anyway. Compiling another collective takes a large part of a short fit. */
 export function* gatherBytes(site: Site, bytes: Uint8Array): Task<readonly U8[]> {
   const { rank, worldSize, sum } = site
+  if (worldSize > 2) return yield* site.gather(bytes)
   const lengths = new Float64Array(worldSize)
   lengths[rank] = bytes.length
   yield* sum(lengths)
   const parts = Array.from(lengths, (length) => new Uint8Array(length))
   parts[rank].set(bytes)
-  yield* allToAll(site, Array(worldSize).fill(bytes), parts, Math.max(...lengths))
+  if (worldSize === 2) yield* site.swap(bytes, parts[1 - rank], Math.max(...lengths))
   return parts
 }

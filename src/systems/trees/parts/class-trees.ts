@@ -1,7 +1,7 @@
 /**
  * Divides the trees of a round by class, for tables whose gradients are smaller than their histograms. Every worker gets the bins of all rows
  * once. In a round, it gets the pairs of its classes, grows their trees alone, and returns the value of each row to the row's worker.
- * If a single tree is left, as with two classes, threads or two processes divide its columns.
+ * If a single tree is left, as with two classes, the workers divide its columns.
  */
 import { layOutJoint } from '../../../base/kernels/joint-bins.ts'
 import { type GrowerShape, layOutGrower, recordBytes } from '../../../base/kernels/pair-grower.ts'
@@ -18,8 +18,11 @@ import { type Boosting, type PairRows, PairTrees } from './grow-pairs.ts'
 import type { GbtShape } from './pair-site.ts'
 import { outputsOf } from './losses.ts'
 
-/** The additional bins and histograms must stay below one of these sizes. */
-const mostCopiedBytes = { inAll: 2 ** 27, perWorker: 2 ** 23 }
+/** The additional bins and histograms of all counted workers must stay below this size. */
+const mostCopiedBytes = 2 ** 27
+
+/** More workers choose as eight do, because summing histograms does not become cheaper with their number. */
+const counted = (workers: number): number => Math.min(workers, 8)
 
 /** With fewer rows per worker, the workers gain nothing by growing one tree together. */
 const leastSharedRows = 10_000
@@ -33,19 +36,21 @@ export type ClassMemory = NonNullable<ReturnType<typeof layOutClasses>>
 export function layOutClasses(shape: GbtShape, { width, maxLeaves, maxJobs }: GrowerShape, allocate: Allocate) {
   const { rows, classes, worldSize: p, windowRows, options } = shape
   const histogramBytes = maxLeaves * shape.width * 2048
-  const room = Math.max(mostCopiedBytes.inAll / p, mostCopiedBytes.perWorker)
-  if (p === 1 || shape.owners || windowRows || options.parallel !== 'rows' || 2 * rows * shape.width + histogramBytes > room)
-    return undefined
+  const room = mostCopiedBytes / counted(p) - 2 * rows * shape.width
+  const outputs = outputsOf(shape)
+  const keptBytes = outputs === 1 ? histogramBytes / counted(p) : histogramBytes
+  if (p === 1 || shape.owners || windowRows || options.parallel !== 'rows' || !options.copies || keptBytes > room) return undefined
   const isDealt = classes > 2 && (12 * rows) / p <= histogramBytes
   const numDealt = isDealt ? classes - (rows / p < leastSharedRows ? 0 : classes % p) : 0
   // The steps of the other losses need the residuals of the rows.
-  const hasLast = outputsOf(shape) % p === 1 && options.loss === 'auto' && rows * p <= mostPartedRows * maxLeaves * shape.width
+  const hasLast = outputs % p === 1 && options.loss === 'auto' && rows * counted(p) <= mostPartedRows * maxLeaves * shape.width
   if (numDealt === 0 && !hasLast) return undefined
   const stride = Math.ceil(shape.ownRows / 4) * 4
   const resultBytes = 4 * stride + recordBytes(maxLeaves)
   const numOwn = Math.ceil(numDealt / p)
-  // The kernels sum several columns at a time, so the last worker may write past the last column.
-  const ofLast = { width: width + 4, maxLeaves, maxJobs: options.features < 1 ? 1 : maxJobs, worldSize: p, blocks: 0 }
+  // The kernels sum several columns at a time, so a worker may write past its last column.
+  const widths = { width: width + 4, ownWidth: Math.ceil(width / p) + 1 }
+  const ofLast = { ...widths, maxLeaves, maxJobs: options.features < 1 ? 1 : maxJobs, worldSize: p, blocks: 0 }
   return {
     numDealt,
     bins: { values: allocate('uint8', rows * width, 'all bins'), width, columns: allocate('uint8', rows * width, 'all columns of bins') },
@@ -77,10 +82,11 @@ export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory
   const { site, kernels, loss } = of
   const { worldSize: p } = site
   // Between processes, or after several trees per thread, the messages of such a tree cost more than an uneven division of classes.
-  const isCheap = site.inPlace ? memory.numDealt % p === 0 || memory.numDealt < 2 * p : p === 2 && memory.numDealt % 2 === 0
+  const isEven = memory.numDealt % p === 0
+  const isCheap = site.inPlace ? isEven || memory.numDealt < 2 * p : memory.numDealt === 0 || (p === 2 && isEven)
   // Columns with few values have small histograms, and are summed several at once, so dividing the rows is faster.
   const fullColumns = sumOf(site.memory.tables.used) / mostBins
-  const prefersRows = memory.numDealt === 0 && site.rows * p > mostPartedRows * site.memory.grower.maxLeaves * fullColumns
+  const prefersRows = memory.numDealt === 0 && site.rows * counted(p) > mostPartedRows * site.memory.grower.maxLeaves * fullColumns
   const last = isCheap && !prefersRows ? memory.last : undefined
   const numDealt = last ? loss.prior.length - 1 : memory.numDealt
   if (numDealt === 0 && !last) return undefined
@@ -113,7 +119,7 @@ export function* openClassTrees(of: Boosting, ownBins: Bins, memory: ClassMemory
 
 /**
  * The trees that one worker grows alone. A thread takes the next free class, and uses the memory of the others in place. Other workers have
- * fixed classes, and exchange two messages per round. Rank 0 has the fewest.
+ * fixed classes, and exchange gradients and results once per round. Rank 0 has the fewest.
  */
 function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows): ClassTrees {
   const { site, loss, records } = of
@@ -123,14 +129,24 @@ function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows):
   const together = alone(trees.grower)
   const { copyBytes, axpyFloat32 } = trees.grower.wasm
   const valueBytes = site.memory.scores.byteLength / loss.prior.length
-  const treeBytes = recordBytes(memory.grower.maxLeaves)
+  // All workers need the same records, so more than two gather them instead of sending a copy with each result.
+  const gathersTrees = !inPlace && p > 2
+  const recordSize = recordBytes(memory.grower.maxLeaves)
+  const treeBytes = gathersTrees ? 0 : recordSize
   const [pairBytes, resultBytes] = [2 * valueBytes, valueBytes + treeBytes]
   const firstOf = (owner: number): number => Math.floor((owner * numDealt) / p)
   const [first, end, most] = [firstOf(rank), firstOf(rank + 1), Math.ceil(numDealt / p)]
   const byOwner = (all: ArrayBufferView, bytes: number): Uint8Array[] =>
     upTo(p).map((owner) => bytesOf(all).subarray(firstOf(owner) * bytes, firstOf(owner + 1) * bytes))
-  const [sentPairs, receivedResults] = [byOwner(site.memory.pairs, pairBytes), byOwner(results, resultBytes)]
-  const sentResults = outboxes.map((box) => box.subarray(0, (end - first) * resultBytes))
+  const numOwn = upTo(p).map((owner) => firstOf(owner + 1) - firstOf(owner))
+  const meeting = (bytes: number) =>
+    inPlace &&
+    function* (): Task {
+      inPlace.meet(most * bytes, 1)
+    }
+  const sharePairs = meeting(pairBytes) ?? allToAll(site, byOwner(site.memory.pairs, pairBytes), inboxes, (_, to) => numOwn[to] * pairBytes)
+  const shareResults = meeting(resultBytes) ?? allToAll(site, outboxes, byOwner(results, resultBytes), (from) => numOwn[from] * resultBytes)
+  const [dealtRecords, recordLengths] = [site.memory.records.subarray(0, numDealt * recordSize), numOwn.map((count) => count * recordSize)]
   /** For the rows of each worker, the address that class 0 has or would have. */
   const addressesIn = (own: ArrayBufferView, boxes: readonly Uint8Array[], bytes: number): number[] =>
     boxes.map((box, r) => (inPlace || r === rank ? own.byteOffset + (r - rank) * (inPlace?.stride ?? 0) : box.byteOffset - first * bytes))
@@ -141,10 +157,7 @@ function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows):
   const counts = blocks.map((block) => block.end - block.start)
   return {
     numTrees: numDealt,
-    *sharePairs() {
-      if (inPlace) inPlace.meet(most * pairBytes, 1)
-      else yield* allToAll(site, sentPairs, inboxes, most * pairBytes)
-    },
+    sharePairs,
     *grow(round) {
       for (let k = next(first); k < numDealt; k = next(k + 1)) {
         for (let r = 0; r < p; r++) copyBytes(sources[r] + k * pairBytes, pairs.byteOffset + 8 * blocks[r].start, 8 * counts[r])
@@ -154,8 +167,8 @@ function dealtTrees(of: Boosting, memory: Omit<ClassMemory, 'bins'> & PairRows):
           copyBytes(records.addressOf(k), targets[r] + k * resultBytes + valueBytes, treeBytes)
         }
       }
-      if (inPlace) inPlace.meet(most * resultBytes, 1)
-      else yield* allToAll(site, sentResults, receivedResults, most * resultBytes)
+      yield* shareResults()
+      if (gathersTrees) yield* site.gatherBlocks(dealtRecords, recordLengths)
       for (let k = 0, at = results.byteOffset; k < numDealt; k++, at += resultBytes) {
         axpyFloat32(1, at, site.memory.scores.byteOffset + k * valueBytes, counts[rank])
         copyBytes(at + valueBytes, records.addressOf(k), treeBytes)

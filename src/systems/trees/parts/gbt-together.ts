@@ -1,12 +1,14 @@
 /** The messages with which the workers of `gbt-hist` grow a tree, for each value of its option `parallel`. */
+import { blockRange } from '../../../base/block-range.ts'
 import { columnLength, messageKinds, nodeWords, type PairGrower, tasks } from '../../../base/kernels/pair-grower.ts'
 import type { Bins } from '../../../base/kernels/trees.ts'
-import type { I32 } from '../../../base/memory/dtype.ts'
+import type { I32, U8 } from '../../../base/memory/dtype.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
+import { sumOf } from '../../../base/sums.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { Task } from '../../../engine/roles/role.ts'
-import { allToAll } from './byte-exchange.ts'
 import type { Together } from './grow-pairs.ts'
+import { exchangeSplits, sumsExchange } from './pair-exchanges.ts'
 import type { GbtSite } from './pair-site.ts'
 
 export function* togetherOf(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> {
@@ -49,42 +51,40 @@ function inKernels(site: GbtSite, grower: PairGrower): Together['split'] {
       meet(4 * grower.get('numWords'), grower.get('numMessages'))
     }
   }
-  const [exchangeSums, exchangeSplits] = [exchangeOf(site, grower, grower.memory.blocks || 1), exchangeOf(site, grower, 1)]
+  const exchangeSums = sumsExchange(site, grower)
   return function* () {
     for (let length = wasm.nextPairMessage(at); length >= 0; length = wasm.nextPairMessage(at))
-      yield* grower.get('awaited') === messageKinds.sums ? exchangeSums(length) : exchangeSplits(length)
+      yield* grower.get('awaited') === messageKinds.sums ? exchangeSums() : exchangeSplits(site, grower, length)
   }
 }
 
 /** Does the job of one node and exchanges the best splits, until the tree is finished. */
 function inPasses(site: GbtSite, grower: PairGrower, doJob: (node: I32) => Task): Together['split'] {
   const { wasm, at, memory } = grower
-  const exchangeSplits = exchangeOf(site, grower, 1)
   return function* () {
     while (wasm.planPairJobs(at) > 0) {
       yield* doJob(grower.view(memory.jobs[0]))
-      yield* exchangeSplits(wasm.writePairSplits(at))
+      yield* exchangeSplits(site, grower, wasm.writePairSplits(at))
       wasm.readPairSplits(at)
     }
   }
 }
 
-/** Returns a function that sends messages of some length from the first `blocks` parts of the outbox, and fills the inbox. */
-function exchangeOf(site: GbtSite, { memory }: PairGrower, blocks: number): (length: number) => Task {
-  const { worldSize } = site
-  const sent = upTo(worldSize).map((rank) => memory.outbox.subarray((rank % blocks) * memory.boxBytes))
-  const received = upTo(worldSize).map((rank) => memory.inbox.subarray(rank * memory.boxBytes))
-  return (length) => allToAll(site, sent, received, length)
-}
+/** From this number of rows on, a message for each leaf costs little beside its rows. */
+const longRows = 500_000
+/** From this number of bins on, half a histogram costs more than another message. */
+const manyBins = 4096
 
 function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> {
-  const { blocks } = grower.memory
-  const startOf = (block: number): number => Math.floor((block * grower.get('numColumns')) / blocks)
-  const packedBytesOf = (block: number): number =>
-    site.memory.tables.used.subarray(startOf(block), startOf(block + 1)).reduce((sum, bins) => sum + 16 * Math.min((bins + 3) >> 1, 128), 0)
-  const own = site.rank % blocks
-  grower.set({ firstColumn: startOf(own), endColumn: startOf(own + 1), packedBytes: Math.max(...upTo(blocks).map(packedBytesOf)) })
   if (site.owners) return byMaskedSums(site, grower)
+  const samplesFeatures = site.options.features < 1
+  // Histograms may cross a network here. So even two workers divide the columns, which halves their bytes.
+  if (!site.inPlace && (site.rows >= longRows || (sumOf(site.memory.tables.used) >= manyBins && !samplesFeatures)))
+    grower.set({ blocks: site.worldSize, isThrifty: 1, ...(samplesFeatures && { maxJobs: 1 }) })
+  const blocks = grower.get('blocks')
+  const startOf = (block: number): number => Math.floor((block * grower.get('numColumns')) / blocks)
+  const own = site.rank % blocks
+  grower.set({ firstColumn: startOf(own), endColumn: startOf(own + 1) })
   grower.set({ ...site.memory.sample, numSampleRows: yield* shareSample(site, bins), maxFailures: 1 })
   return { sum: site.sum, split: inKernels(site, grower) }
 }
@@ -92,20 +92,15 @@ function* byRows(site: GbtSite, grower: PairGrower, bins: Bins): Task<Together> 
 /** Between sites, a message is a masked sum of counts and histograms over all rows. */
 function byMaskedSums({ sum }: GbtSite, grower: PairGrower): Together {
   const { wasm, at, memory } = grower
-  const words = new Int32Array(memory.outbox.buffer, memory.outbox.byteOffset, memory.outbox.length / 4)
   // Only the sites with few rows on one side would count the column of a split, so their counts would be the total.
-  grower.set({ rank: 0, maxFailures: 0 })
+  grower.set({ maxFailures: 0, hasTotals: 1, inbox: memory.outbox })
   return {
     sum,
     *split() {
-      let used = 0
       while (wasm.planPairJobs(at) > 0) {
-        words.fill(0, 0, used)
-        used = wasm.writePairJobs(at) / 4
-        yield* sum(words.subarray(0, used))
+        yield* sum(grower.view(memory.outbox.byteOffset, wasm.writePairJobs(at) / 4))
         wasm.readPairJobs(at)
       }
-      words.fill(0, 0, used)
     },
   }
 }
@@ -123,9 +118,6 @@ function* shareSample({ memory, rows, blocks, rank, sum }: GbtSite, { values, wi
   return sampleRows.length
 }
 
-/** The tag of the bits that tell which rows go left. */
-const sidesTag = 0
-
 const { task, start, middle, end, otherStart, otherMiddle, otherEnd } = nodeWords
 
 function byColumns(site: GbtSite, grower: PairGrower): Together {
@@ -135,10 +127,10 @@ function byColumns(site: GbtSite, grower: PairGrower): Together {
   function* part(node: Int32Array, from: number, to: number): Task<number> {
     const [owner, rows] = [node[nodeWords.finder], site.memory.rows.subarray(from, to)]
     if (rows.length === 0) return from
-    if (owner !== site.rank) return from + sides.apply(rows, (yield* site.receive(sidesTag, owner)).bytes)
-    const { left, bits } = sides.record(rows, () => wasm.partPairRows(at, node.byteOffset, from, to) - from)
-    for (let rank = 0; rank < site.worldSize; rank++) if (rank !== site.rank) yield* site.send(rank, sidesTag, bits)
-    return from + left
+    const bits = sides.bitsOf(rows)
+    const left = owner === site.rank ? sides.record(rows, bits, () => wasm.partPairRows(at, node.byteOffset, from, to) - from) : undefined
+    yield* site.broadcast(bits, owner)
+    return from + (left ?? sides.apply(rows, bits))
   }
   return {
     // Every worker has all rows, so its sums are complete.
@@ -180,20 +172,25 @@ function byVoting(site: GbtSite, grower: PairGrower): Together {
 /** A split of a leaf's rows as one bit per row, so that a worker without the split's column can apply it. */
 class RowSides {
   readonly #rows: Int32Array
-  readonly #bits: Uint8Array
+  readonly #bits: U8
 
   constructor(mostRows: number) {
     this.#rows = new Int32Array(mostRows)
     this.#bits = new Uint8Array(Math.ceil(mostRows / 8))
   }
 
+  /** Room for the bits of these rows. */
+  bitsOf(rows: Int32Array): U8 {
+    return this.#bits.subarray(0, Math.ceil(rows.length / 8))
+  }
+
   /**
-   * Parts the rows, and returns a bit set of the former positions of those that went left.
+   * Parts the rows, sets the bits at the former positions of those that went left, and returns their number.
    * @param part - Moves the left rows to the front without changing their order, and returns their number
    */
-  record(rows: Int32Array, part: () => number): { readonly left: number; readonly bits: Uint8Array } {
+  record(rows: Int32Array, bits: Uint8Array, part: () => number): number {
     const before = this.#rows
-    const bits = this.#bits.subarray(0, Math.ceil(rows.length / 8)).fill(0)
+    bits.fill(0)
     before.set(rows)
     const left = part()
     for (let at = 0, next = 0; next < left; at++) {
@@ -201,7 +198,7 @@ class RowSides {
       bits[at >> 3] |= bit << (at & 7)
       next += bit
     }
-    return { left, bits }
+    return left
   }
 
   /** Parts the rows as the worker that recorded `bits` did, and returns the number of left rows. */
@@ -229,27 +226,28 @@ function ballotOf(site: GbtSite, grower: PairGrower): (node: number, hasCounts: 
   const { scratch, counts } = grower.memory
   const numColumns = grower.get('numColumns')
   const k = Math.min(site.options.votes, numColumns)
-  const block = Math.ceil(Math.min(2 * k, numColumns) / worldSize)
-  const [packed, summed] = [new Int32Array(block * worldSize * columnLength), new Int32Array(block * columnLength)]
+  const numElected = Math.min(2 * k, numColumns)
+  const blocks = upTo(worldSize).map((each) => blockRange(numElected, worldSize, each))
+  const lengths = blocks.map((block) => (block.end - block.start) * columnLength)
+  const [packed, summed] = [new Int32Array(numElected * columnLength), new Int32Array(lengths[rank])]
   const votes = new Int32Array(k * worldSize)
   const scores = new Float64Array(scratch.buffer, scratch.byteOffset, numColumns)
   const order = Int32Array.from(scores.keys())
   const highest = (count: number): I32 => order.sort((a, b) => scores[b] - scores[a] || a - b).subarray(0, count)
   const column = (histogram: I32, c: number): I32 => histogram.subarray(c * columnLength, (c + 1) * columnLength)
-  const ownOf = (winners: I32): I32 => winners.subarray(rank * block, (rank + 1) * block)
+  const ownOf = (winners: I32): I32 => winners.subarray(blocks[rank].start, blocks[rank].end)
 
   function* sumColumns(winners: I32, histogram: I32, into: I32): Task {
     for (const [i, c] of winners.entries()) column(packed, i).set(column(histogram, c))
-    yield* site.sumBlocks(packed, summed)
+    yield* site.sumBlocks(packed, summed, lengths)
     for (const [i, c] of ownOf(winners).entries()) column(into, c).set(column(summed, i))
   }
 
   return function* (node, hasCounts) {
     // A vote is one of the k columns that split this worker's rows best, plus 1. Without a gain, it stays 0.
     wasm.scorePairColumns(at, node, scores.byteOffset)
-    votes.fill(0)
     for (const [place, c] of highest(k).entries()) votes[rank * k + place] = scores[c] > 0 ? c + 1 : 0
-    yield* site.sum(votes)
+    yield* site.gatherBlocks(votes)
     // If the votes tie, the column with the better places wins.
     scores.fill(0)
     for (const [i, vote] of votes.entries()) if (vote > 0) scores[vote - 1] += votes.length - (i % k)

@@ -1,6 +1,6 @@
 import { CheckpointError } from '../../../base/errors.ts'
 import { layOutJoint } from '../../../base/kernels/joint-bins.ts'
-import { columnKinds, type GrowerShape, layOutGrower, recordBytes } from '../../../base/kernels/pair-grower.ts'
+import { columnKinds, type GrowerShape, layOutGrower, recordBytes, splitBytes } from '../../../base/kernels/pair-grower.ts'
 import { missingBin, numBins, treeKernels, type TreeKernels } from '../../../base/kernels/trees.ts'
 import { forScatteredReads } from '../../../base/memory/pages.ts'
 import { Segment } from '../../../base/memory/segment.ts'
@@ -28,6 +28,7 @@ export interface PairTreeOptions extends LossOptions {
   readonly drawn: number
   readonly features: number
   readonly parallel: 'rows' | 'columns' | 'voting'
+  readonly copies: boolean
   readonly votes: number
 }
 
@@ -43,12 +44,14 @@ function growerShape({ worldSize, rows, options, owners }: GbtShape, width: numb
   if (worldSize === 1 || options.parallel !== 'rows') return { width, maxLeaves, worldSize, maxJobs: 1, blocks: 0 }
   // Both of the following savings double the memory of the histograms.
   const hasRoom = maxLeaves * width * 2048 <= 2 ** 27
-  // Sites sum their messages, so all search all columns. The total takes the place of the first of two workers, and the second has zeros.
-  if (owners) return { width, maxLeaves, worldSize: 2, maxJobs: hasRoom ? maxLeaves : 1, blocks: 1 }
+  // Sites sum their messages, so all search all columns.
+  if (owners) return { width, maxLeaves, worldSize, maxJobs: hasRoom ? maxLeaves : 1, blocks: 1 }
   // If both of two workers search all columns, a pass needs one message instead of two. That pays unless the search takes long.
   const blocks = hasRoom && worldSize === 2 && width <= Math.max(32, Math.min(256, rows / 2000)) ? 1 : worldSize
+  // Each column takes 4 KiB in the boxes of every worker.
+  const columnsOfPass = worldSize > 2 ? 1024 : 2048
   // With sampled features, a node is searched only when it joins the tree. If the workers divide that search, each leaf needs a message anyway.
-  const maxJobs = (options.features < 1 && blocks > 1) || !hasRoom ? 1 : Math.min(maxLeaves, Math.max(4, Math.floor(2048 / width)))
+  const maxJobs = (options.features < 1 && blocks > 1) || !hasRoom ? 1 : Math.min(maxLeaves, Math.max(4, Math.floor(columnsOfPass / width)))
   return { width, maxLeaves, worldSize, maxJobs, blocks }
 }
 
@@ -201,6 +204,7 @@ function* describeColumns(site: GbtSite, kernels: TreeKernels, binned: BinnedRow
     directions: monotonic ? tables.directions : 0,
     numColumns: columns.count,
     numFeatures: site.width,
+    splitBytes: categorical.length > 0 ? splitBytes.withCategories : splitBytes.ordered,
     places: places.of,
     cuts,
     isFloat64: Number(cuts instanceof Float64Array),
