@@ -38,6 +38,8 @@ export interface Codec<Spec = unknown> {
   encode(values: F32, codes: U8, spec: Spec, draw: Draw, scratch: I32): void
   /** into += factor · what the codes decode to. */
   add(codes: U8, into: F32, factor: 1 | -1, spec: Spec): void
+  /** For a codec that sends only some floats: clears `values` at their places. */
+  clearChosen?(codes: U8, values: F32): void
 }
 
 /** One layer of the model in a message. */

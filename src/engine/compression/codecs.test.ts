@@ -131,7 +131,7 @@ it('low-rank is exact for matrices of that rank, and keeps the error of other ma
     for (let i = 0; i < into.length; i++) into[i] = random.normal()
   }
   const alone = { size: 1, start: () => ({}) } as unknown as Communicator
-  const room = segment.allocate('uint8', form.roomFor())
+  const room = segment.allocate('uint8', form.roomBytes)
   const sumOf = (matrix: F32): F32 => {
     data.fill(0).set(matrix)
     for (const _ of form.sum(alone, 'native', room, { data, basis, lost }, kernelsFor(segment), draw));

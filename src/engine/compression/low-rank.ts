@@ -92,7 +92,7 @@ export class LowRankSum {
   }
 
   /** Bytes of both sums. */
-  roomFor(): number {
+  get roomBytes(): number {
     return 4 * (this.#sizes[0] + this.#sizes[1])
   }
 
@@ -102,7 +102,7 @@ export class LowRankSum {
   }
 
   /** The collectives of one sum, in order. */
-  exchanges(room: U8, _worldSize: number, algorithm: AllReduceAlgorithm): readonly Operation[] {
+  exchanges(room: U8, _rank: number, algorithm: AllReduceAlgorithm): readonly Operation[] {
     return this.#sumsIn(room).map((data) => ({ kind: 'allReduce', data, op: 'sum', algorithm }))
   }
 
@@ -137,7 +137,7 @@ export class LowRankSum {
   ): RankTask {
     const { data } = summed
     const [first, second] = this.#sumsIn(room)
-    const [sumFirst, sumSecond] = this.exchanges(room, comm.size, algorithm) as [Operation, Operation]
+    const [sumFirst, sumSecond] = this.exchanges(room, comm.rank, algorithm) as [Operation, Operation]
     const factors = this.#bind(summed, first, second)
     const tail = first.length - tailLength
 

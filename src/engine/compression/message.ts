@@ -1,9 +1,10 @@
-import type { Operation } from '../../fabric/communicator.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import type { F32, I32, U8 } from '../../base/memory/dtype.ts'
-import { tailLength } from '../parameters/layout.ts'
 import type { Codec, Draw, Layer } from './codec.ts'
 import { codecs, type GatheredSpec } from './table.ts'
+
+/** A layer, or a range of one. */
+export type Piece = Omit<Layer, 'shape'>
 
 interface Part {
   /** The range in the flat buffer, in floats. */
@@ -25,57 +26,45 @@ const plain: Codec<unknown> = {
   },
 }
 
-/** The layout of a flat buffer in a message: the layers, compressed or not, and then the tail (loss, stop, save). */
+const codecOf = (spec: GatheredSpec, { isCoded }: Piece): Codec<unknown> => (isCoded ? (codecs[spec.kind] as Codec<unknown>) : plain)
+
+/** The size of a piece in a message. It is padded to a multiple of 4 bytes, so that the next floats are aligned. */
+export const pieceBytes = (spec: GatheredSpec, piece: Piece): number => 4 * Math.ceil(codecOf(spec, piece).bytes(piece.length, spec) / 4)
+
+/** The layout of some pieces of a flat buffer in a message. Its methods take the whole buffer, and the byte at which the message starts. */
 export class Message {
-  readonly spec: GatheredSpec
-  readonly #parts: readonly Part[]
+  readonly #spec: GatheredSpec
+  readonly parts: readonly Part[]
   readonly bytes: number
 
-  constructor(spec: GatheredSpec, layers: readonly Layer[], length: number) {
-    this.spec = spec
+  constructor(spec: GatheredSpec, pieces: readonly Piece[]) {
+    this.#spec = spec
     let at = 0
-    const place = (start: number, count: number, codec: Codec<GatheredSpec>): Part => {
-      // Each part is padded to a multiple of 4 bytes, so that its floats are aligned.
-      const bytes = codec.bytes(count, spec)
-      const part = { start, end: start + count, at, bytes, codec }
-      at += 4 * Math.ceil(bytes / 4)
+    this.parts = pieces.map((piece) => {
+      const codec = codecOf(spec, piece)
+      const part = { start: piece.offset, end: piece.offset + piece.length, at, bytes: codec.bytes(piece.length, spec), codec }
+      at += pieceBytes(spec, piece)
       return part
-    }
-    const codec = codecs[spec.kind] as Codec<unknown>
-    this.#parts = [
-      ...layers.map((layer) => place(layer.offset, layer.length, layer.isCoded ? codec : plain)),
-      place(length, tailLength, plain),
-    ]
+    })
     this.bytes = at
   }
 
-  /** The bytes for this rank's message, followed by the messages of all ranks. */
-  roomFor(worldSize: number): number {
-    return this.bytes * (worldSize + 1)
-  }
-
-  partsOf(room: U8, worldSize: number): { readonly own: U8; readonly all: U8 } {
-    return { own: room.subarray(0, this.bytes), all: room.subarray(this.bytes, this.roomFor(worldSize)) }
-  }
-
-  /** The collectives of one sum, in order. */
-  exchanges(room: U8, worldSize: number): readonly Operation[] {
-    const { own, all } = this.partsOf(room, worldSize)
-    if (!this.spec.server) return [{ kind: 'allGather', data: own, into: all }]
-    return [
-      { kind: 'gather', data: own, into: all, root: 0 },
-      { kind: 'broadcast', data: own, root: 0 },
-    ]
-  }
-
-  write(data: F32, codes: U8, draw: Draw, words: I32): void {
-    for (const { start, end, at, bytes, codec } of this.#parts)
-      codec.encode(data.subarray(start, end), codes.subarray(at, at + bytes), this.spec, (first, into) => draw(start + first, into), words)
+  write(data: F32, codes: U8, from: number, draw: Draw, words: I32): void {
+    for (const part of this.parts) {
+      const { start, end, codec } = part
+      codec.encode(data.subarray(start, end), codesOf(part, codes, from), this.#spec, (first, into) => draw(start + first, into), words)
+    }
   }
 
   /** into += factor · what the codes decode to. */
-  add(codes: U8, into: F32, factor: 1 | -1): void {
-    for (const { start, end, at, bytes, codec } of this.#parts)
-      codec.add(codes.subarray(at, at + bytes), into.subarray(start, end), factor, this.spec)
+  add(codes: U8, from: number, into: F32, factor: 1 | -1): void {
+    for (const part of this.parts) part.codec.add(codesOf(part, codes, from), into.subarray(part.start, part.end), factor, this.#spec)
+  }
+
+  /** Clears `values` at the places that a sparse codec has chosen. */
+  clearChosen(codes: U8, from: number, values: F32): void {
+    for (const part of this.parts) part.codec.clearChosen?.(codesOf(part, codes, from), values.subarray(part.start, part.end))
   }
 }
+
+const codesOf = ({ at, bytes }: Part, codes: U8, from: number): U8 => codes.subarray(from + at, from + at + bytes)

@@ -30,6 +30,11 @@ export const topK: Codec<TopK> = {
       into[place] = into[place] + factor * kept[n]
     }
   },
+  clearChosen(codes, values) {
+    const { places } = parts(codes)
+    // If all floats are sent, none is late, so their momentum stays.
+    if (places.length < values.length) for (let n = 0; n < places.length; n++) values[places[n]] = 0
+  },
 }
 
 function countOf(length: number, share: number): number {

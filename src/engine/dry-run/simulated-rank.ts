@@ -4,7 +4,7 @@ import type { VirtualGroup } from '../../fabric/virtual/virtual-group.ts'
 import type { TrafficCounter } from '../../fabric/wrappers/counting.ts'
 import type { DType, F32, NumericArray } from '../../base/memory/dtype.ts'
 import { frameRows } from '../buffers/buffers.ts'
-import { formOf } from '../exchange/coded-sum.ts'
+import { keptForms } from '../exchange/coded-sum.ts'
 import type { CodecSpec } from '../compression/table.ts'
 import type { Machine } from '../program/executor.ts'
 import { Exchanges } from '../program/exchanges.ts'
@@ -97,11 +97,14 @@ export class SimulatedRank implements Machine, TimedRank {
     return new Float32Array(this.#world.memory(4 * wholeLength), 0, wholeLength)
   }
 
+  #formOf: ReturnType<typeof keptForms> | undefined;
+
   *#carryCodes(comm: Communicator, spec: CodecSpec, algorithm: AllReduceAlgorithm): RankTask {
-    const form = formOf(spec, this.job.layout)
-    const bytes = form.roomFor(comm.size)
+    this.#formOf ??= keptForms(this.job.layout)
+    const form = this.#formOf(spec, comm.size)
+    const bytes = form.roomBytes
     const room = new Uint8Array(this.#world.memory(bytes), 0, bytes)
-    for (const operation of form.exchanges(room, comm.size, algorithm))
+    for (const operation of form.exchanges(room, comm.rank, algorithm))
       yield comm.start(operation, { waitsAtOnce: true, phase: 'gradients' })
   }
 

@@ -9,7 +9,7 @@ export interface Cost {
 
 /**
  * The costs of the operations of a Program, fixed or measured. The units are rows for `batch` and `run SUBGRAPH`, elements for `update` and
- * `add`, and workers for `code KIND`, a compressed sum. `hand over` passes a sum to a second thread. Other operations are free.
+ * `add`, and buffers for `code KIND`, a compressed sum. `hand over` passes a sum to a second thread. Other operations are free.
  */
 export type CostTable = Readonly<Record<string, Cost>>
 

@@ -8,6 +8,8 @@ import { layerRows } from '../../nn/summary.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import type { BuildContext } from './parts.ts'
 
+type OptionalFact = 'firstStep' | 'resumedHash' | 'optimizer' | 'clipsGradients'
+
 /**
  * Collects the facts about the model and the run that the `build` of a system gets.
  * @param batchRows - The global batch size
@@ -16,8 +18,8 @@ export function buildContext(
   model: Model,
   loss: LossName,
   batchRows: number,
-  run: Pick<BuildContext, 'worldSize' | 'steps' | 'evaluateEvery' | 'firstStep' | 'reproducible' | 'optimizer'>,
-): BuildContext & Required<Omit<BuildContext, 'optimizer' | 'firstStep'>> {
+  run: Pick<BuildContext, 'worldSize' | 'steps' | 'evaluateEvery' | 'reproducible' | OptionalFact>,
+): BuildContext & Required<Omit<BuildContext, OptionalFact>> {
   const graph = trainingGraph(model, loss)
   const ownRows = Math.max(1, Math.floor(batchRows / run.worldSize))
   return {

@@ -27,6 +27,8 @@ export interface BuildContext {
   readonly evaluateEvery: number
   /** The steps that a resumed run has already taken (default: 0). */
   readonly firstStep?: number
+  /** The fingerprint in the checkpoint of a resumed run. With it, a corrected system can finish an old run as it began. */
+  readonly resumedHash?: string | undefined
   /** Parameter names in the order in which the backward pass finishes them, and their sizes in elements. */
   readonly backwardOrder: readonly string[]
   readonly parameterSizes: ReadonlyMap<string, number>
@@ -39,6 +41,7 @@ export interface BuildContext {
   readonly tables?: readonly string[]
   readonly loss?: LossName
   readonly optimizer?: OptimizerSpec
+  readonly clipsGradients?: boolean
   readonly layers?: readonly { readonly name: string; readonly flops: number }[]
 }
 

@@ -13,6 +13,7 @@
  * A *frame* holds the buffers of one batch or micro-batch in flight: its rows and its intermediate values. `batch` begins the next frame,
  * and `ago: 2` refers to the frame two batches before the current one.
  */
+import { errorArrays } from '../compression/table.ts'
 import type { Graph } from '../../nn/graph/graph.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { ParameterSpec } from '../../nn/parameter.ts'
@@ -111,7 +112,10 @@ export interface Program {
 
 /** Whether a checkpoint needs state from every rank: its own replica, or its compression error. */
 export function savesEveryRank(program: Program): boolean {
-  return program.replicasDiffer || [...instructionsOf(program)].some((each) => each.do === 'allReduce' && each.codec?.error !== undefined)
+  return (
+    program.replicasDiffer ||
+    [...instructionsOf(program)].some((each) => each.do === 'allReduce' && each.codec && errorArrays(each.codec).length > 0)
+  )
 }
 
 /** Makes the arrays that a Program declares, by name: either those that each frame has, or the others. */

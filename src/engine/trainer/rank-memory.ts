@@ -70,7 +70,7 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
   const rows = frameRows(job, worldSize, rank)
   const frames = frameMemory(job.program, rank, rows, layout, allocate)
   const letters = letterMemory(job.program, rank, rows, allocate)
-  const coded = roomForCodes(specsOf(job.program), layout, worldSize, allocate)
+  const coded = roomForCodes(specsOf(job.program), layout, worldSize, allocate, job.program.groups)
   const queue = overlappedSum(job) && overlapWords(allocate)
   const carried = {
     train: new CarriedState(job.model.graph, rows, allocate),

@@ -1,6 +1,7 @@
 import type { F32 } from '../../base/memory/dtype.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { type CheckpointManifest, openTensors } from '../checkpoint/checkpoint.ts'
+import { correctsMomentum, errorArrays } from '../compression/table.ts'
 import { specsOf } from '../exchange/coded-sum.ts'
 import { viewsByName } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
@@ -10,6 +11,11 @@ import type { TrainerParts } from './trainer-parts.ts'
 export function neighbourArrays(program: Program, { arrays }: TrainBuffers): ReadonlySet<string> {
   const names = [...instructionsOf(program)].flatMap((each) => (each.do === 'send' || each.do === 'recv' ? each.values : []))
   return new Set(names.filter((name) => name in arrays))
+}
+
+/** Whether an earlier release saved one file for this Program, because only rank 0, the server, had a compression error. */
+export function hadOneServer(program: Program, saved: CheckpointManifest): boolean {
+  return !saved.perRank && specsOf(program).some((spec) => spec.error === undefined && errorArrays(spec).length > 0)
 }
 
 /**
@@ -33,11 +39,16 @@ export function regroup(
     }
   }
   const array = (name: string): F32 => buffers.arrays[name] as F32
-  const errors = new Set(specsOf(program).flatMap(({ error }) => error ?? []))
-  if (rank >= saved.files.length) for (const name of errors) array(name).fill(0)
+  const unsent = new Map(
+    specsOf(program)
+      .flatMap(errorArrays)
+      .map((name) => [`${name}/`, array(name)]),
+  )
+  if (specsOf(program).some(correctsMomentum)) unsent.set('slot0/', buffers.slots[0] as F32)
+  if (rank >= saved.files.length) for (const values of unsent.values()) values.fill(0)
   for (let file = rank + worldSize, count = 2; file < saved.files.length; file += worldSize, count++) {
     if (program.replicasDiffer) mix(buffers.parameters, 1 - 1 / count, 1 / count, file)
-    for (const name of errors) mix(array(name), 1, 1, file, `${name}/`)
+    for (const [prefix, values] of unsent) mix(values, 1, 1, file, prefix)
   }
   // The neighbours have changed. As at the start of a run, their last messages are the same on all ranks.
   for (const name of neighbourArrays(program, buffers)) if (program.arrays?.[name]?.starts) mix(array(name), 0, 1, 0)

@@ -21,7 +21,7 @@ import {
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
 import type { Evaluator, ScoreState } from './evaluator.ts'
-import { neighbourArrays, regroup } from './regroup.ts'
+import { hadOneServer, neighbourArrays, regroup } from './regroup.ts'
 import { rescuedState } from './surviving-state.ts'
 import type { CheckpointSpec, TrainJob } from '../job/job.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
@@ -260,7 +260,7 @@ export class Saver {
         else shard.take(name, read(prefix + name, buffers.scored.subarray(0, shard.wholeLengthOf(name)), shard.spanOf(name)), own)
       }
     }
-    if (isRegrouped) regroup(this.#parts, dir, saved)
+    if (isRegrouped || hadOneServer(job.program, saved)) regroup(this.#parts, dir, saved)
     const { train, evaluation } = carried
     for (const [name, view] of Object.entries(train.written)) {
       if (this.#goTogether) view.set(this.#ownRows(read(name, evaluation.written[name] as F32)))
@@ -350,7 +350,7 @@ function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void 
   if (optimizer !== job.optimizer.kind && slotNames(job.optimizer).length > 0)
     throw refuse('the optimiser', optimizer, job.optimizer.kind, 'use the same, because its state is restored')
   if (seed !== job.seed) throw refuse('seed', seed, job.seed, 'use the same, so that the order of the rows continues')
-  if (saved.perRank !== savesEveryRank(job.program) && !job.checkpoint?.isOwn) {
+  if (saved.perRank !== savesEveryRank(job.program) && !job.checkpoint?.isOwn && !hadOneServer(job.program, saved)) {
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')
   }

@@ -263,14 +263,15 @@ export class Trainer implements Machine, WorkingRank {
   update(): RankTask | undefined {
     const { buffers } = this.#parts
     const { layout, optimizer, sharesReplica } = this.job
+    const remaining = this.coded?.remainingRule
     this.#mark.begin()
     applyRule(
       this.kernels,
-      optimizer,
+      remaining?.optimizer ?? optimizer,
       this.#updated,
       buffers.parameters,
       buffers.gradients,
-      buffers.slots,
+      remaining?.slots ?? buffers.slots,
       this.rate,
       // The number of updates that this rank has applied, for the bias correction of Adam.
       this.step - this.skipped + 1,

@@ -8,26 +8,30 @@
  */
 import type { NumericArray } from '../../base/memory/dtype.ts'
 import { upTo } from '../../base/up-to.ts'
+import type { Operation } from '../communicator.ts'
 import { copy } from '../core/fold.ts'
 import type { Steps } from '../core/progress.ts'
 import { all, exchange, type Link, part, startRecv, startSend } from './link.ts'
 
+type AllToAll = Extract<Operation, { kind: 'allToAll' }>
+
 /** Bruck's algorithm sends more bytes, so it suits only blocks that cost less than a message does. */
-export const usesBruck = (bytes: number, size: number): boolean => size >= 8 && bytes <= 256 * size
+export const usesBruck = ({ data, isDirect }: AllToAll, size: number): boolean => !isDirect && size >= 8 && data.byteLength <= 256 * size
 
 /** For each round of Bruck's algorithm, the distances of the blocks that move. */
 export function bruckRounds(size: number): number[][] {
   return upTo(Math.ceil(Math.log2(size))).map((round) => upTo(size).filter((distance) => (distance >> round) % 2 === 1))
 }
 
-export function* allToAll(link: Link, data: NumericArray, into: NumericArray): Steps {
+export function* allToAll(link: Link, operation: AllToAll): Steps {
+  const { data, into } = operation
   const { rank, size, workspace } = link
   const length = data.length / size
   const at = (array: NumericArray, index: number): NumericArray => part(array, index * length, (index + 1) * length)
   const right = (distance: number): number => (rank + distance) % size
   const left = (distance: number): number => (rank + size - distance) % size
 
-  if (!usesBruck(data.byteLength, size)) {
+  if (!usesBruck(operation, size)) {
     copy(at(data, rank), at(into, rank))
     const distances = upTo(size).slice(1)
     const receiving = distances.map(left).flatMap((from) => startRecv(link, at(into, from), from))

@@ -83,7 +83,7 @@ function formula(operation: CollectiveOperation, rank: number, size: number, hos
     }
     case 'allToAll': {
       const bytes = operation.data.byteLength / size
-      if (!usesBruck(operation.data.byteLength, size))
+      if (!usesBruck(operation, size))
         return { algorithm: 'pairwise', rounds: Math.min(1, levels), sends: others(rank, size).map((to) => ({ to, bytes, messages: 1 })) }
       const sends = bruckRounds(size).map(({ length }, k) => ({ to: (rank + 2 ** k) % size, bytes: length * bytes, messages: 1 }))
       return { algorithm: 'Bruck', rounds: levels, sends }

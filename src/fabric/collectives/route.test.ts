@@ -67,7 +67,7 @@ it.each(kinds)('%s: the busiest of 32 ranks has few messages, and at most twice 
   expect((await run(kind, 32, 2048)).busiest('bytes')).toBeLessThan(2 * 8 * 2048)
 })
 
-it.each(['allGather', 'reduceScatter'] as const)('%s sends each block once between its host and each other host', async (kind) => {
+it.each(kinds.slice(0, 4))('%s sends each block once between its host and each other host', async (kind) => {
   const lengths = [0, 900, 3, 0, 0, 700, 1, 396]
   for (const hosts of ['00112233', '00000122', '01111111']) {
     const hostOf = Array.from(hosts, Number)

@@ -46,6 +46,8 @@ export interface Route {
   readonly rounds: readonly Round[]
 }
 
+type Path = Omit<Route, 'algorithm'>
+
 /** Whether a broadcast or reduce goes in blocks. For fewer bytes or ranks, the second set of rounds costs more than it saves. */
 export const goesInBlocks = (bytes: number, size: number): boolean => size > 4 && bytes >= 12288
 
@@ -59,34 +61,34 @@ export function sharesHosts(hostOf: readonly number[]): boolean {
 
 /** The route of one rank. Returns undefined if a ring or a binomial tree is as good. */
 export function routeOf(operation: RoutedOperation, rank: number, size: number, hostOf: readonly number[]): Route | undefined {
+  if (size <= 2) return undefined
   const whole = wholeOf(operation)
   const adds = 'op' in operation
-  const levels = Math.ceil(Math.log2(size))
-  const route = (algorithm: string, depth: number, rounds: Round[]): Route => ({
-    algorithm,
+  const isShared = sharesHosts(hostOf)
+  const firsts = isShared ? firstRanks(hostOf) : upTo(size)
+  const route = (name: string, { depth, rounds }: Path): Route => ({
+    algorithm: isShared ? `${name} between hosts` : name,
     depth,
     rounds: adds ? backwards(rounds) : rounds,
   })
 
   if (!('root' in operation)) {
-    const isShared = sharesHosts(hostOf)
-    if (size <= 3 && !isShared) return undefined
+    if (size === 3 && !isShared) return undefined
     const edges = edgesOf(whole.length, size, operation.lengths)
-    const { depth, rounds } = allGatherOnHosts(whole, edges, rank, isShared ? firstRanks(hostOf) : upTo(size))
-    const name = adds ? 'recursive halving' : 'recursive doubling'
-    return route(isShared ? `${name} between hosts` : name, depth, rounds)
+    return route(adds ? 'recursive halving' : 'recursive doubling', allGatherOnHosts(whole, edges, rank, firsts))
   }
 
-  if (!goesInBlocks(whole.byteLength, size) || sharesHosts(hostOf)) return undefined
-  const rounds = broadcastInBlocks(whole.length, rank, size, operation.root)
-  if (adds) return route('reduce-scatter and gather', 2 * levels, rounds)
+  if (!goesInBlocks(whole.byteLength, size)) return undefined
+  const { root } = operation
+  const { depth, rounds } = broadcastOnHosts(whole, rank, size, root, firsts)
+  if (adds) return route('reduce-scatter and gather', { depth, rounds })
   // The root has all blocks already, and its array must stay untouched.
   const needed = rounds.map((round) => ({
     ...round,
-    sends: round.sends.filter(({ peer }) => peer !== operation.root),
-    receives: rank === operation.root ? [] : round.receives,
+    sends: round.sends.filter(({ peer }) => peer !== root),
+    receives: rank === root ? [] : round.receives,
   }))
-  return route('scatter and all-gather', 2 * levels, needed)
+  return route('scatter and all-gather', { depth, rounds: needed })
 }
 
 /** Sends and receives the messages of a route. */
@@ -108,24 +110,37 @@ function firstRanks(hostOf: readonly number[]): number[] {
   return upTo(hostOf.length).filter((rank) => hostOf[rank] !== hostOf[rank - 1])
 }
 
-/** @param firsts - The first rank of each host */
-function allGatherOnHosts(whole: NumericArray, edges: readonly number[], rank: number, firsts: readonly number[]) {
+/** The host of a rank, with its first rank and its number of ranks. `firsts` has the first rank of each host. */
+function hostWith(rank: number, size: number, firsts: readonly number[]): { host: number; first: number; count: number } {
   const host = firsts.findLastIndex((first) => first <= rank)
   const first = firsts[host] as number
-  const size = (firsts[host + 1] ?? edges.length - 1) - first
-  const local = rank - first
-  const inBlocks = goesInBlocks(whole.byteLength, size)
+  return { host, first, count: (firsts[host + 1] ?? size) - first }
+}
 
-  const gather = backwards(scatter(edges.slice(first, first + size + 1), local, 0))
-  const between = local === 0 ? allGather([...firsts.map((each) => edges[each] as number), whole.length], host) : []
-  const broadcast = inBlocks ? broadcastInBlocks(whole.length, local, size, 0) : broadcastWhole(whole.length, local, size)
+function allGatherOnHosts(whole: NumericArray, edges: readonly number[], rank: number, firsts: readonly number[]): Path {
+  const { host, first, count } = hostWith(rank, edges.length - 1, firsts)
+  const gather = backwards(scatter(edges.slice(first, first + count + 1), rank - first, 0))
+  const between = rank === first ? allGather([...firsts.map((each) => edges[each] as number), whole.length], host) : []
+  const inside = broadcast(whole, rank - first, count, 0)
   const rounds = [
     ...renamed(gather, (peer) => first + peer),
     ...renamed(between, (peer) => firsts[peer] as number),
-    ...renamed(broadcast, (peer) => first + peer),
+    ...renamed(inside.rounds, (peer) => first + peer),
   ]
-  return { depth: Math.ceil(Math.log2(firsts.length)) + (inBlocks ? 3 : 2) * Math.ceil(Math.log2(size)), rounds }
+  return { depth: levelsOf(count) + levelsOf(firsts.length) + inside.depth, rounds }
 }
+
+function broadcastOnHosts(whole: NumericArray, rank: number, size: number, root: number, firsts: readonly number[]): Path {
+  const { host, first, count } = hostWith(rank, size, firsts)
+  const rootHost = hostWith(root, size, firsts).host
+  const leaderOf = (each: number): number => (each === rootHost ? root : (firsts[each] as number))
+  const between = broadcast(whole, host, firsts.length, rootHost)
+  const inside = broadcast(whole, rank - first, count, leaderOf(host) - first)
+  const leading = rank === leaderOf(host) ? renamed(between.rounds, leaderOf) : []
+  return { depth: between.depth + inside.depth, rounds: [...leading, ...renamed(inside.rounds, (peer) => first + peer)] }
+}
+
+const levelsOf = (size: number): number => Math.ceil(Math.log2(size))
 
 /** Recursive doubling if the number of ranks is a power of two. Otherwise Bruck's algorithm, in which a rank collects the blocks after its own. */
 function allGather(edges: readonly number[], rank: number): Round[] {
@@ -148,13 +163,13 @@ function scatter(edges: readonly number[], rank: number, root: number): Round[] 
   )
 }
 
-function broadcastWhole(length: number, rank: number, size: number): Round[] {
-  return branchesOf(rank, size, 0).map(({ peer, first }) => oneWay([{ peer, start: 0, end: length }], first === rank, true))
-}
-
-function broadcastInBlocks(length: number, rank: number, size: number, root: number): Round[] {
-  const edges = edgesOf(length, size)
-  return [...scatter(edges, rank, root), ...allGather(edges, rank)]
+function broadcast({ length, byteLength }: NumericArray, rank: number, size: number, root: number): Path {
+  if (goesInBlocks(byteLength, size)) {
+    const edges = edgesOf(length, size)
+    return { depth: 2 * levelsOf(size), rounds: [...scatter(edges, rank, root), ...allGather(edges, rank)] }
+  }
+  const rounds = branchesOf(rank, size, root).map(({ peer, first }) => oneWay([{ peer, start: 0, end: length }], first === rank, true))
+  return { depth: levelsOf(size), rounds }
 }
 
 function oneWay(list: readonly Move[], isReceiver: boolean, duplicates: boolean): Round {

@@ -44,6 +44,6 @@ export function scheduleFor(operation: CollectiveOperation, link: Link): Steps {
     case 'scatter':
       return scatterFromRoot(link, operation.data, operation.into, operation.root)
     case 'allToAll':
-      return allToAll(link, operation.data, operation.into)
+      return allToAll(link, operation)
   }
 }

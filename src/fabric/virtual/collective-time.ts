@@ -31,7 +31,7 @@ export function loadOf(operation: CollectiveOperation, size: number): Load {
       return gathersInTree(size) ? { rounds: levels, bytes: (n * levels) / 2, chain } : { rounds: Math.min(1, levels), bytes, chain }
     }
     case 'allToAll':
-      if (!usesBruck(n, size)) return { rounds: Math.min(1, levels), bytes }
+      if (!usesBruck(operation, size)) return { rounds: Math.min(1, levels), bytes }
       return { rounds: levels, bytes: (n * bruckRounds(size).flat().length) / size }
     case 'allGather':
     case 'reduceScatter': {

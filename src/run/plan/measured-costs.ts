@@ -25,6 +25,7 @@ import { runsOf } from '../../engine/program/frames.ts'
 import { distinctRanks } from '../../engine/program/representatives.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { hasCoresBeside } from '../../engine/exchange/overlap.ts'
+import { codingCost, hasServer } from '../../engine/compression/coding-cost.ts'
 import type { CodecSpec } from '../../engine/compression/table.ts'
 import type { Cost } from '../../engine/job/virtual-costs.ts'
 import type { TimedTask, Timing, TimingJob } from './timing-rank.ts'
@@ -138,7 +139,7 @@ export async function measureCosts(jobs: readonly SpreadJob[], options: MeasureO
     for (const [name, piece] of pieces.get(job) ?? []) costs[`run ${name}`] = per(piece.key, piece.rows)
     for (const codec of specsOf(job.program)) {
       const [whole, decoding] = codingOf(codec).map(seconds) as [number, number]
-      costs[`code ${codec.kind}`] = { perCall: Math.max(0, whole - decoding), perUnit: decoding }
+      costs[`code ${codec.kind}`] = codingCost(codec, Math.max(0, whole / (hasServer(codec) ? 2 : 1) - decoding), decoding)
     }
     return { job: { ...job, costs, sumsBeside }, links: network ? costsOfLinks(network) : threadsAs(messages, collectives, threads) }
   }

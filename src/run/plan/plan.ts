@@ -152,7 +152,7 @@ export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, work
   if (Object.values(training.job.program.splits ?? {}).some(({ disk }) => disk))
     throw new ConfigError(`${system.id}: keeps tables on the disk, and disk access is not simulated`)
   const { job } = training
-  const codeBytes = Math.max(...specsOf(job.program).map((codec) => formOf(codec, job.layout).roomFor(workers)))
+  const codeBytes = Math.max(...specsOf(job.program).map((codec) => formOf(codec, job.layout, workers).roomBytes))
   if (codeBytes > maximumSegmentBytes)
     throw new ConfigError(`${system.id}: the messages of all workers do not fit into one worker — got ${formatBytes(codeBytes)}`)
   return { ...training, job: { ...job, sharesReplica: network === undefined && learnsInStep(job.program, job.optimizer, workers) } }

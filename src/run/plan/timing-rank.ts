@@ -61,19 +61,19 @@ function typical(task: TimedTask, seconds: readonly number[]): number {
 }
 
 export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> = {
-  prepare: async (job, { worldSize }) => ({
+  prepare: async (job) => ({
     sharedBytes: 0,
-    bytesPerRank: countBytes((allocate) => arraysFor(job, worldSize, allocate)),
+    bytesPerRank: countBytes((allocate) => arraysFor(job, allocate)),
     service: job.sumsBeside,
   }),
   *serve(rank) {
-    const { lost, queue } = arraysFor(rank.job, rank.worldSize, (...of) => rank.allocate(...of))
+    const { lost, queue } = arraysFor(rank.job, (...of) => rank.allocate(...of))
     yield* serveOverlap(rank, queue, () => lost.subarray(0, rank.job.layout.length), 'native')
   },
   *run(rank) {
     const alone = rank.comm.startSplit(rank.rank, 0)
     yield alone
-    const arrays = arraysFor(rank.job, rank.worldSize, (...of) => rank.allocate(...of))
+    const arrays = arraysFor(rank.job, (...of) => rank.allocate(...of))
     const beside = rank.job.sumsBeside ? new OverlapQueue(rank, arrays.queue) : undefined
     const workFor = workOn(rank, arrays, beside)
     const { intraOpThreads, driverPlan: plan } = rank.job
@@ -117,7 +117,7 @@ function inPlace(buffers: Buffers): Buffers {
   return Object.fromEntries(summed.map((name) => [name, buffers[name.slice(summedPrefix.length)] as NumericArray]))
 }
 
-function arraysFor({ layout, optimizer, tasks, rows, width }: TimingJob, worldSize: number, allocate: Allocate) {
+function arraysFor({ layout, optimizer, tasks, rows, width }: TimingJob, allocate: Allocate) {
   const codecs = tasks.flat().flatMap((task) => (task.do === 'code' ? [task.codec] : []))
   const flat = (name: string) => allocate('float32', layout.wholeLength, name)
   return {
@@ -128,7 +128,7 @@ function arraysFor({ layout, optimizer, tasks, rows, width }: TimingJob, worldSi
     source: allocate('float32', rows * width, 'rows'),
     batch: allocate('float32', rows * width, 'batch'),
     numbers: allocate('int32', rows, 'row numbers'),
-    codes: roomForCodes(codecs, layout, worldSize, allocate),
+    codes: roomForCodes(codecs, layout, 1, allocate),
     queue: overlapWords(allocate),
   }
 }
@@ -144,7 +144,8 @@ function workOn(
   const kernels = kernelsOnThreads(rank.segment, job.intraOpThreads)
   const { parameters, gradients, lost, slots, codes } = arrays
   for (let i = 0; i < parameters.length; i++) parameters[i] = ((i * 7919) % 1009) / 1009 - 0.5
-  const coded = codes && new CodedSum(codes, { kernels, job, step: 0, flat: () => lost })
+  const flat = (name: string) => (name === 'parameters' ? parameters : (name === 'slot 0' && slots[0]) || lost)
+  const coded = codes && new CodedSum(codes, { kernels, job, step: 0, flat })
   return (task, comm) => {
     switch (task.do) {
       case 'update':
@@ -159,8 +160,8 @@ function workOn(
           return coded?.sum(comm, task.codec, gradients, 'native')
         }
       case 'decode': {
-        const form = formOf(task.codec, layout)
-        return 'add' in form && codes ? () => form.add(codes.room, gradients, 1) : () => {}
+        const form = formOf(task.codec, layout, 1)
+        return 'sent' in form && codes ? () => form.sent[0]?.add(codes.room, 0, gradients, 1) : () => {}
       }
       case 'sum':
         return () => comm.start({ kind: 'allReduce', data: lost.subarray(0, task.length), op: 'max' }, { waitsAtOnce: true })

@@ -1,4 +1,5 @@
 /** The default costs of a Program on a simulated clock. They are typical times for one core, and the same on every machine. */
+import { codingCost } from '../../engine/compression/coding-cost.ts'
 import type { CodecSpec } from '../../engine/compression/table.ts'
 import { specsOf } from '../../engine/exchange/coded-sum.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
@@ -24,10 +25,9 @@ export function fixedCosts({ program, layout, optimizer, flopsPerRow }: TrainJob
     costs[`run ${name}`] = { perCall, perUnit: (secondsPerRow * flopsPerSample(graph)) / Math.max(1, flopsPerRow) }
   for (const codec of specsOf(program)) {
     const [encode, decode] = codingTimes(codec)
-    // Error feedback decodes the rank's own message, and a server encodes the sum for all to decode.
+    // Error feedback decodes the rank's own message.
     const once = encode + (codec.error ? decode : 0)
-    const nanoseconds = 'server' in codec ? 2 * once + decode : once
-    costs[`code ${codec.kind}`] = { perCall: (layout.length * nanoseconds) / 1e9, perUnit: (layout.length * decode) / 1e9 }
+    costs[`code ${codec.kind}`] = codingCost(codec, (layout.length * once) / 1e9, (layout.length * decode) / 1e9)
   }
   return costs
 }

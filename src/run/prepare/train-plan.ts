@@ -249,9 +249,10 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     worldSize: workers,
     steps,
     evaluateEvery,
-    ...(saved && { firstStep: saved.step }),
+    ...(saved && { firstStep: saved.step, resumedHash: saved.programHash }),
     reproducible: spec.reproducible ?? false,
     optimizer: recipe.optimizer,
+    clipsGradients: (spec.gradClipNorm ?? spec.gradClipValue) !== undefined,
   })
   // The search for deadlocks takes quadratic time, and `virtual` reports them by itself.
   const built = buildProgram(system, context, options, spread.fabric !== 'virtual' || workers <= fewRanks)

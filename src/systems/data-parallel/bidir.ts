@@ -5,7 +5,7 @@ import { compressed, compressedProgram } from './parts/compressed.ts'
  * Use this system if bandwidth is low and you have many workers, because it compresses the traffic in both directions.
  *
  *   aᵢ = gᵢ + eᵢ;   eᵢ ← aᵢ − C(aᵢ)                        worker i, with compression error eᵢ
- *   A = Σᵢ C(aᵢ) + E;   E ← A − C(A);   w ← w − η C(A)     rank 0, with compression error E
+ *   A = Σᵢ C(aᵢ) + E;   E ← A − C(A);   w ← w − η C(A)     the server, with compression error E
  */
 export const bidir = defineSystem({
   ...compressed,
@@ -30,7 +30,7 @@ export const bidir = defineSystem({
   recovery: { state: 'survivors' },
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
-    'Rank 0 is both the server and a worker.',
+    'Each worker is also the server of one block. A layer that spans several blocks is compressed separately in each.',
     'You can use any optimiser; it gets the compressed sum. The paper has only plain SGD.',
   ],
   tuning:

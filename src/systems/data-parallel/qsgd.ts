@@ -1,8 +1,8 @@
 import { defineSystem, option } from '../define.ts'
-import { compressed, compressedProgram } from './parts/compressed.ts'
+import { codedBytes, compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
- * Use this system if a few workers share slow links, and you want to choose how strongly gradients are compressed.
+ * Use this system if links are slow, and you want to choose how strongly gradients are compressed.
  *
  * The levels are fractions of the norm of a block v of gradients. The rounding is unbiased, so no error feedback is needed.
  *
@@ -22,12 +22,12 @@ export const qsgd = defineSystem({
     place: 'Section 3.1',
     url: 'https://arxiv.org/abs/1610.02132',
   },
-  bytesPerStep: 'b·n(p−1)/32',
-  formulas: { bytesPerStep: ({ n, p, options }) => (Number(options['bits']) * n * (p - 1)) / 32 },
+  bytesPerStep: '(b + min(2b, 8))·n(p−1)/(32p); with two workers b·n/32',
+  formulas: { bytesPerStep: ({ n, p, options }) => codedBytes(n, p, Number(options['bits']), options['bits'] === '2' ? 4 : 8) },
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'All levels take the same number of bits. The paper uses Elias codes.',
-    'Workers all-gather the compressed gradients, instead of rounding again at every hop of a ring.',
+    'With more than two workers, each sums one block, and rounds the sum to twice the bits, at most 8. In the paper, every worker receives all gradients.',
   ],
   tuning:
     'With 8 bits, there is no visible loss. Lower `bits` to 4 or 2 as long as accuracy after the same number of epochs does not fall.',

@@ -4,8 +4,8 @@ import { compressed, compressedProgram } from './parts/compressed.ts'
 /**
  * Use this system if bandwidth is extremely low, and you can accept some loss of accuracy.
  *
- * Workers send their signs to rank 0, which returns the signs of the sum. With `feedback`, the compression errors e and E are added to the
- * next gradient, so that a few large gradients are not always outvoted.
+ * Each worker counts the votes for one block, and returns the signs of the sum. With `feedback`, the compression errors e and E are added
+ * to the next gradient, so that a few large gradients are not always outvoted.
  *
  *   aᵢ = gᵢ + eᵢ;   Dᵢ = mean|aᵢ|·sign(aᵢ);   eᵢ ← aᵢ − Dᵢ
  *   A = Σᵢ Dᵢ + E;  D = mean|A|·sign(A);      E ← A − D;      w ← w − η D
@@ -28,11 +28,10 @@ export const sign = defineSystem({
   recovery: { state: 'survivors' },
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
-    'A sign is scaled by the mean magnitude of its layer, so that you can keep the learning rate of other systems.',
+    'A sign is scaled by the mean magnitude of its layer within the block, so that you can keep the learning rate of other systems.',
     'With an even number of workers, the larger magnitudes decide a tie.',
   ],
-  tuning:
-    'With `feedback`, lower the momentum or the learning rate, because errors are applied late and momentum amplifies them. Rank 0 receives the signs of all workers, so `topk` or `pwr` may be faster with many workers.',
+  tuning: 'With `feedback`, lower the momentum or the learning rate, because errors are applied late and momentum amplifies them.',
   options: {
     feedback: option.boolean({ default: false, doc: 'add the compression error to the next gradient (error feedback)' }),
   },

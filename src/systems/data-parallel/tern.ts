@@ -1,8 +1,8 @@
 import { defineSystem, option } from '../define.ts'
-import { compressed, compressedProgram } from './parts/compressed.ts'
+import { codedBytes, compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
- * Use this system if a few workers share very slow links, and a small loss of accuracy is acceptable.
+ * Use this system if links are very slow, and a small loss of accuracy is acceptable.
  *
  * The rounding is unbiased. Outliers are clipped first, because otherwise a few large values would round almost all others to zero.
  *
@@ -23,12 +23,12 @@ export const tern = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1705.07878',
   },
-  bytesPerStep: 'n(p−1)/16',
-  formulas: { bytesPerStep: ({ n, p }) => (n * (p - 1)) / 16 },
+  bytesPerStep: '(2 + 4)·n(p−1)/(32p); with two workers n/16',
+  formulas: { bytesPerStep: ({ n, p }) => codedBytes(n, p, 2, 4) },
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'Each worker takes the largest value of each block of 512 values. The paper takes the largest value of a layer on all workers.',
-    'Workers all-gather the compressed gradients. There is no server.',
+    'With more than two workers, each is the server of one block, and rounds its sum to 4 bits without bias. A layer that spans several blocks has a σ for each.',
   ],
   tuning: 'Raise `clip` if the loss falls slowly although the links are idle. If 2 bits lose accuracy, use `qsgd` with 4 bits.',
   options: {

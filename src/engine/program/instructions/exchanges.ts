@@ -3,6 +3,7 @@ import { sumOf } from '../../../base/sums.ts'
 import { type AllReduceAlgorithm, allReduceAlgorithms, blockRange } from '../../../fabric/communicator.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import type { NumericArray, F32 } from '../../../base/memory/dtype.ts'
+import { codingUnits } from '../../compression/coding-cost.ts'
 import { type CodecSpec, codecForms, isCodecSpec } from '../../compression/table.ts'
 import { array, atLeast, bucket, flag, isWhole, like, names, optional, text, word, wordOf } from './fields.ts'
 import { type AnyRank, exchange, type InstructionRule, nothing } from './rule.ts'
@@ -69,7 +70,7 @@ const summed: InstructionRule<AllReduce> = exchange({
 export const allReduce: InstructionRule<AllReduce> = {
   ...summed,
   charge({ codec, overlap, over }, { exchanges }) {
-    if (codec) return [`code ${codec.kind}`, exchanges.among(over).size]
+    if (codec) return [`code ${codec.kind}`, codingUnits(codec, exchanges.among(over).size)]
     return overlap ? ['hand over', 0] : undefined
   },
   simulated: (instruction, rank) => summed.perform(rank.job.sumsBeside ? instruction : { ...instruction, overlap: false }, rank),
