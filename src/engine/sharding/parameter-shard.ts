@@ -215,15 +215,36 @@ export class ParameterShard {
   /** Assembles some parameters in `whole` from the parts of all ranks. @param places - Their positions in `whole` */
   *assemble(places: readonly ParameterRange[], own: F32, whole: F32, comm: Communicator): RankTask {
     const end = Math.max(0, ...places.map(({ offset, length }) => offset + length))
-    // Floating-point addition turns −0 into 0, so this code sums the bit patterns as int32.
-    const words = new Int32Array(whole.buffer, whole.byteOffset, end).fill(0)
-    this.give(own, whole, places)
-    // An all-reduce may need scratch memory of the same size, so this sums in chunks.
-    for (let at = 0; at < words.length; at += wordsAtOnce) {
-      const data = words.subarray(at, Math.min(words.length, at + wordsAtOnce))
-      yield comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' })
+    this.give(own, whole.fill(0, 0, end), places)
+    yield* sumBits(whole.subarray(0, end), comm)
+  }
+
+  /** Assembles tensors without gaps, and visits `room` whenever it is full. @param room - Scratch that can hold any one parameter */
+  *assembleInTurn(
+    tensors: readonly { readonly range: ParameterRange; readonly own: F32 }[],
+    room: F32,
+    comm: Communicator,
+    visit: (values: F32) => void,
+  ): RankTask {
+    let end = 0
+    for (const [index, { range, own }] of tensors.entries()) {
+      this.give(own, room.fill(0, end, end + range.length), [{ ...range, offset: end }])
+      end += range.length
+      const next = tensors[index + 1]
+      if (next && end + next.range.length <= room.length) continue
+      yield* sumBits(room.subarray(0, end), comm)
+      visit(room.subarray(0, end))
+      end = 0
     }
   }
+}
+
+/** Floating-point addition turns −0 into 0, so this sums the bit patterns as int32. */
+function* sumBits({ buffer, byteOffset, length }: F32, comm: Communicator): RankTask {
+  const words = new Int32Array(buffer, byteOffset, length)
+  // An all-reduce may need scratch memory of the same size, so this sums in chunks.
+  for (let at = 0; at < length; at += wordsAtOnce)
+    yield comm.start({ kind: 'allReduce', data: words.subarray(at, at + wordsAtOnce), op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' })
 }
 
 function layoutOf(ownParts: readonly Part[], whole: ParameterLayout): ParameterLayout {

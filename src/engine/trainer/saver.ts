@@ -152,8 +152,8 @@ export class Saver {
   }
 
   /**
-   * Saves a sharded model in the same form as a whole one, so that any number of ranks can resume from it. The ranks assemble one tensor at
-   * a time, and rank 0 writes it.
+   * Saves a sharded model in the same form as a whole one, so that any number of ranks can resume from it. The ranks assemble a few tensors
+   * at a time, and rank 0 writes them.
    * @param begin - Starts the file on rank 0
    * @returns on rank 0, whether the file was written
    */
@@ -183,10 +183,8 @@ export class Saver {
       write(() => {
         file = begin({ ...Object.fromEntries(forms), ...formsOf(carried) })
       })
-      for (const { range, own } of Object.values(tensors)) {
-        yield* shard.assemble([{ ...range, offset: 0 }], own, buffers.scored, rank.comm)
-        write(() => file?.write(bytesOf(buffers.scored.subarray(0, range.length))))
-      }
+      const writeNext = (values: F32): void => write(() => file?.write(bytesOf(values)))
+      yield* shard.assembleInTurn(Object.values(tensors), buffers.scored, rank.comm, writeNext)
       for (const { values } of Object.values(carried)) write(() => file?.write(bytesOf(values)))
       write(() => file?.finish(writes === this.#writes))
     } finally {
