@@ -1,5 +1,5 @@
 // The sections about claims on the pages of the systems, from the stored results.
-import { claimFacts, claimLabel, outcomeText, statementText } from '../dist/experiments/claim-text.js'
+import { claimFacts, claimLabel, outcomeText, outcomeTexts, statementText } from '../dist/experiments/claim-text.js'
 import { at, readJson } from './project.mjs'
 
 const stored = readJson(at('benchmarks/claims/results/claims.json'))
@@ -40,7 +40,7 @@ export function claimsOverview(systems) {
   const results = systems.flatMap(resultsOf)
   const claims = results.filter(({ isProperty }) => !isProperty)
   const properties = results.filter(({ isProperty }) => isProperty)
-  const verdicts = new Set(['reproduced', 'same direction but smaller', 'not reproduced', 'not measured', ...claims.map(outcomeText)])
+  const verdicts = new Set([...outcomeTexts, ...claims.map(outcomeText)])
   const rows = [...verdicts].map((verdict) => {
     const found = claims.filter((result) => outcomeText(result) === verdict)
     const links = new Set(found.map(({ system }) => `[${system}](${system}.md#claims)`))

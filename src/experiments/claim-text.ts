@@ -3,10 +3,17 @@ import type { MeasuredClaim } from './measure-claims.ts'
 
 const outcomes = { holds: 'holds', fails: 'fails', quoted: 'not measured', missing: 'not measured', broken: 'broken' } as const
 
+/** The outcomes of the claim of a paper, from the best to the worst. */
+export const outcomeTexts = ['reproduced', 'passes its check', 'same direction but smaller', 'undecided', 'not reproduced', 'not measured']
+
 /** `reproduced`, `not measured` or `property holds`. */
-export function outcomeText({ outcome, verdict, isProperty }: MeasuredClaim): string {
+export function outcomeText({ outcome, verdict, isProperty, isUndecided }: MeasuredClaim): string {
   if (outcome === 'broken') return outcome
-  return isProperty ? `property ${outcomes[outcome]}` : (verdict ?? outcomes[outcome])
+  if (isProperty) return `property ${outcomes[outcome]}`
+  if (isUndecided) return 'undecided'
+  // The effect of such a claim is not smaller. It only lacks a confirmed source or a control.
+  if (outcome === 'holds' && verdict === 'same direction but smaller') return 'passes its check'
+  return verdict ?? outcomes[outcome]
 }
 
 /** `reproduced (simulated, 3 seeds)`. */

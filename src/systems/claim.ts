@@ -40,6 +40,8 @@ export interface Finding {
   readonly holds: boolean
   /** How the effect compares with that of the paper. */
   readonly verdict?: 'reproduced' | 'same direction but smaller' | 'not reproduced'
+  /** The medians show the effect, but too few seeds agree. The `verdict` is then `not reproduced`. */
+  readonly isUndecided?: boolean
   readonly seeds?: number
   /** Each figure, for each seed. */
   readonly values?: Readonly<Record<string, readonly number[]>>

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { ConfigError, DivergedError } from '../base/errors.ts'
+import { outcomeText } from '../experiments/claim-text.ts'
 import { measureClaims } from '../experiments/measure-claims.ts'
 import { bsp } from './data-parallel/bsp.ts'
 import { defineClaim } from './define-claim.ts'
@@ -28,6 +29,28 @@ it.each([
   [[Number.NaN, 12, 12, 12, 12], 'not reproduced', 'fails'],
 ])('the gains %j are %s', async (gains, verdict, outcome) => {
   expect(await resultOf(gains)).toMatchObject({ verdict, outcome, seeds: gains.length, values: { gain: gains }, control: { fails: true } })
+})
+
+it.each([
+  [[0.9, 12, 11], 1, 'undecided'],
+  [[0.9, 2, 3], 1, 'undecided'],
+  [[0.9, 1, 11], 1, 'not reproduced'],
+  [[Number.NaN, 12, 11], 1, 'not reproduced'],
+  [[0.9, 12, 11], 2, 'not reproduced'],
+])('shows the gains %j with a control of %i as %s, and keeps the fields for programs', async (gains, ofControl, text) => {
+  const result = await resultOf(gains, ofControl)
+  expect([outcomeText(result), result.verdict, result.outcome]).toEqual([text, 'not reproduced', 'fails'])
+})
+
+it('does not call a claim undecided if another figure fails', async () => {
+  const figures = { gain, loss: { says: '# points lost', atMost: 1 } }
+  const observe = async ({ seed }: { seed: number }) => ({ gain: seed, loss: 2 })
+  expect(outcomeText(await resultOf([1, 2, 3], 1, { figures, observe }))).toBe('not reproduced')
+})
+
+it('calls the effect of an unconfirmed claim smaller only if it is', async () => {
+  const results = [await resultOf([11], 1, { isUnconfirmed: true }), await resultOf([2], 1, { isUnconfirmed: true })]
+  expect(results.map(outcomeText)).toEqual(['passes its check', 'same direction but smaller'])
 })
 
 it('puts the median and the range into the headline', async () => {

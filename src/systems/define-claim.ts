@@ -53,12 +53,15 @@ export function defineClaim<Name extends string>(experiment: Experiment<Name>): 
         for (let seed = 1; seed <= seeds; seed++) observed.push(await observe(seeded(bench, seed, changes)))
         return judge(figures, observed)
       }
-      const { verdict, measured, expected, values } = await judged()
+      const { verdict, isUndecided, measured, expected, values } = await judged()
       const finding = { baseline, measured: `${setup}: ${measured}`, expected, holds: verdict === 'reproduced', verdict, seeds, values }
       if (control === undefined) return finding
       const { name, ...changes } = control
       const without = await judged(changes).catch(asFailure)
-      return { ...finding, control: { name, measured: without.measured, fails: without.verdict === 'not reproduced' } }
+      const fails = without.verdict === 'not reproduced'
+      // More seeds could not save a claim whose control passes. A property only holds or fails.
+      const isOpen = isUndecided && fails && !claim.isProperty
+      return { ...finding, ...(isOpen && { isUndecided }), control: { name, measured: without.measured, fails } }
     },
   }
 }

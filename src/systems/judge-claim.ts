@@ -16,9 +16,9 @@ export interface Figure {
 }
 
 /** From the worst to the best. */
-const verdicts = ['not reproduced', 'same direction but smaller', 'reproduced'] as const
+const verdicts = ['not reproduced', 'undecided', 'same direction but smaller', 'reproduced'] as const
 
-type Judged = Required<Pick<Finding, 'verdict' | 'measured' | 'expected' | 'values'>>
+type Judged = Required<Pick<Finding, 'verdict' | 'isUndecided' | 'measured' | 'expected' | 'values'>>
 
 /** The worst figure decides the verdict. @param observed - The figures of each seed */
 export function judge(figures: Readonly<Record<string, Figure>>, observed: readonly Readonly<Record<string, number>>[]): Judged {
@@ -29,8 +29,11 @@ export function judge(figures: Readonly<Record<string, Figure>>, observed: reado
     return { name, figure, values }
   })
   const found = all.map(({ figure, values }) => verdictOf(figure, values))
+  const worst = verdicts.find((verdict) => found.includes(verdict)) ?? 'not reproduced'
   return {
-    verdict: verdicts.find((verdict) => found.includes(verdict)) ?? 'not reproduced',
+    // Programs rely on the three values of `verdict`.
+    verdict: worst === 'undecided' ? 'not reproduced' : worst,
+    isUndecided: worst === 'undecided',
     measured: all.map(({ figure, values }) => figure.says.replace('#', withRange(values))).join('; '),
     expected: all.flatMap(({ figure }) => boundsOf(figure, observed.length)).join('; '),
     values: Object.fromEntries(all.map(({ name, values }) => [name, values])),
@@ -39,10 +42,10 @@ export function judge(figures: Readonly<Record<string, Figure>>, observed: reado
 
 const mostOf = (seeds: number): number => Math.ceil((4 * seeds) / 5)
 
-function verdictOf({ above, below, atLeast, atMost }: Figure, values: readonly number[]): Judged['verdict'] {
-  const agreeing = values.filter((value) => (above === undefined || value > above) && (below === undefined || value < below))
-  if (agreeing.length < mostOf(values.length)) return 'not reproduced'
+function verdictOf({ above, below, atLeast, atMost }: Figure, values: readonly number[]): (typeof verdicts)[number] {
+  const showsEffect = (value: number): boolean => (above === undefined || value > above) && (below === undefined || value < below)
   const middle = middleOf(values)
+  if (values.filter(showsEffect).length < mostOf(values.length)) return showsEffect(middle) ? 'undecided' : 'not reproduced'
   if ((atLeast === undefined || middle >= atLeast) && (atMost === undefined || middle <= atMost)) return 'reproduced'
   return (above ?? below) === undefined || Number.isNaN(middle) ? 'not reproduced' : 'same direction but smaller'
 }
