@@ -56,6 +56,7 @@ recipes = {
     "pca/mnist": (lambda seed: decomposition.PCA(30, random_state=seed), explained),
     "bayes/mnist": (lambda seed: naive_bayes.GaussianNB(var_smoothing=0.1), accuracy),
     "perceptron/waveform": (lambda seed: neural_network.MLPClassifier(max_iter=16, random_state=seed), accuracy),
+    "boosting/waveform": boosted(1, 48),
     "boosting/twonorm": boosted(1, 48),
 }
 # These fits do not depend on the seed.

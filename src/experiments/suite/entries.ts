@@ -1,10 +1,10 @@
 /** The rows of the suite's table: which system runs which workload, beside which baseline. */
-import { present } from '../../base/present.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { findSystem, systems } from '../../systems/index.ts'
 import type { CompareCase } from '../compare/spec.ts'
 import { findWorkload, workloads } from '../workloads/index.ts'
 import { optionsTakenBy } from '../workloads/workload.ts'
+import { sizeOf } from './sizes.ts'
 
 /** The group of the runs in the table. */
 export const tableGroup = 'systems'
@@ -34,19 +34,6 @@ const shared: Readonly<Record<string, readonly string[]>> = {
   'forest/covtype': ['rf-dist'],
   'hoeffding/waveform': ['st-vfdt', 'st-vht', 'st-hht'],
   'anomalies/blobs': ['ad-hst', 'ad-iforest'],
-}
-
-/** These generated workloads have no target, and are too small to time. With these rows, one worker needs half a second or more. */
-const moreRows: Readonly<Record<string, number>> = {
-  'anomalies/blobs': 100_000,
-  'classifiers/concepts': 600_000,
-  'dbscan/blobs': 1_000_000,
-  'itemsets/quest': 600_000,
-  'matmul/normal': 8192,
-  'similar/profiles': 20_000,
-  'stream/moving-blobs': 500_000,
-  'stream/sea': 500_000,
-  'svr/bathymetry': 12_000,
 }
 
 /** One entry for each system, and a second one for `solo` and `bsp` where they are baselines. */
@@ -107,8 +94,8 @@ export function quickCase(system: AnySystem, run: AnySystem = system): CompareCa
 /** The runs of an entry and of its baseline. Classical systems, except searches, also run on `mpi`. */
 export function casesOfEntry(entry: Entry, moreWorkers: readonly number[] = []): CompareCase[] {
   const { system, workload: id } = entry
-  const { kind, target } = findWorkload(id)
-  const common = { workload: id, group: tableGroup, ...present({ reach: target?.value, rows: moreRows[id] }) }
+  const { kind } = findWorkload(id)
+  const common = { workload: id, group: tableGroup, ...sizeOf(id, system.id) }
   const least = workersOf(system)
   const counts = [least, ...(system.exampleWorkers === undefined && least > 1 ? moreWorkers : [])]
   const hasProcesses = kind === 'statistic' && system.family !== 'automl' && least > 1 && system.fabrics.includes('mpi')

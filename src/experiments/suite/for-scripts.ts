@@ -13,4 +13,5 @@ export { accuracyOf, type Check, checksIn, simulator, stepOf } from './experimen
 export { readParts } from './part-file.ts'
 export { casesOf, distinct, seeded } from './parts.ts'
 export { buildSuiteReport } from './report.ts'
+export { largerSizes } from './sizes.ts'
 export { systemRows } from './system-tables.ts'

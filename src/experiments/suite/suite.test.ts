@@ -4,6 +4,7 @@ import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
 import { type RunRow, summarizeRun } from '../../engine/records/summary.ts'
 import { systems } from '../../systems/index.ts'
 import { timeToScore } from '../compare/verdict/case.ts'
+import { conditionsOf } from '../publish/conditions.ts'
 import { changesBetween } from './changes.ts'
 import { baselineOf, standardEntries, tableGroup } from './entries.ts'
 import { experiments } from './experiments/index.ts'
@@ -38,6 +39,24 @@ describe('the preset standard', () => {
     const [first, second] = [2, 3].map((seed) => cases.filter((one) => one.seed === seed).map(({ system }) => system))
     expect(first).not.toEqual(second)
     expect(first!.toSorted()).toEqual(second!.toSorted())
+  })
+
+  it('stops LeNet-5 at its target after the first seed, and runs processes with one seed', () => {
+    const stops = ['lenet-1', 'lenet-2'].map((name) => new Set(inTable(name).map(({ until }) => until?.metric)))
+    expect(stops).toEqual([new Set([undefined]), new Set([0.987])])
+    expect(new Set(inTable().flatMap(({ fabric, seed }) => (fabric === 'mpi' ? [seed] : [])))).toEqual(new Set([1]))
+  })
+
+  it('races the agents with a replay buffer against rl-dqn', () => {
+    const rivals = ['rl-apex', 'rl-gorila', 'rl-acme', 'rl-a3c'].map(
+      (id) => baselineOf({ system: systems[id]!, workload: 'rl/cart-pole' }).id,
+    )
+    expect(rivals).toEqual(['rl-dqn', 'rl-dqn', 'rl-dqn', 'rl-ppo'])
+  })
+
+  it('has one worker in every experiment, except where a worker is lost', () => {
+    const without = experiments.filter(({ cases }) => cases?.(1).every(({ workers }) => workers > 1))
+    expect(without.map(({ id }) => id)).toEqual(['faults'])
   })
 
   it('has eleven experiments', () => {
@@ -96,6 +115,28 @@ describe('an experiment', () => {
   it('gives the reason if its runs cannot run on the machine', () => {
     const part = syncPart(2, {}, { missing: [{ ...lacking, group: 'memory: two hosts', reason: 'namespaces need root' }] })
     expect(answerOf(part, 'memory')).toMatchObject({ outcome: 'unclear', sentence: 'Some of its runs are missing: namespaces need root.' })
+  })
+})
+
+describe('a report of two versions', () => {
+  const syncOf = (...parts: PartFile[]) => {
+    const { answers, sections, source } = buildSuiteReport(parts)
+    const { tables } = sections.find(({ name }) => name === 'sync')!
+    const shown = tables.map(({ name, runs }) => `${name}: ${runs.length} runs, ${conditionsOf(runs, source).split(';')[0]}`)
+    return { ...answers.find(({ id }) => id === 'sync'), shown }
+  }
+
+  it('gives each its own tables, and judges the newer one', () => {
+    expect(syncOf(syncPart(2), syncPart(0.6, {}, { version: 2 }))).toMatchObject({
+      outcome: 'refuted',
+      version: 2,
+      shown: ['sync: 6 runs, Suite 2 (standard)', 'sync-suite-1: 6 runs, Suite 1 (standard)'],
+    })
+  })
+
+  it('keeps the old verdict until all its runs were measured again', () => {
+    const missing = [{ ...syncPart(1).rows[0]!, reason: 'it has not run yet', isPostponed: true }]
+    expect(syncOf(syncPart(2), syncPart(0.6, {}, { version: 2, missing }))).toMatchObject({ outcome: 'confirmed', version: 1 })
   })
 })
 

@@ -1,7 +1,7 @@
 /** Eight simulated workers: on a fast link, on a slow one, and with a slow worker. */
 import { formatFactor, formatPercent, joinWords } from '../../../base/text/format.ts'
 import { raceTable, scoreFigures } from '../../compare/answers/first-to-target.ts'
-import { bySpeed, race, type Standing, timeOf, timeText, wholeRuns } from '../../compare/answers/standing.ts'
+import { bySpeed, race, type Standing, successOf, timeOf, timeText, wholeRuns } from '../../compare/answers/standing.ts'
 import { nameOf } from '../../publish/section.ts'
 import { type Experiment, isInGroup, needed, type Results, scoreRange, some } from './experiment.ts'
 import { compressing, fast, linkCases, slow, slowed, standingsIn, stragglerCases } from './network-runs.ts'
@@ -47,8 +47,10 @@ export const network: Experiment = {
     const tested = results.version === 1 ? ['topk', 'natc'] : compressing
     const compressed = tested.map((system) => find(results, slow, system)).toSorted(bySpeed)
     const helps = compressed.map((each) => results.isFaster(each, onSlow))
-    const times = joinWords(compressed.map((each) => `${each.cell.system} (${secondsText(each)})`))
-    const sentence = `bsp reaches 97 % in ${secondsText(onFast)} at 1 Gbit/s and in ${secondsText(onSlow)} at 100 Mbit/s, where it clearly loses to ${helps.filter(Boolean).length} of the compressors ${times}${aloneText(results)}`
+    const times = joinWords(
+      compressed.map((each) => `${each.cell.system} ${successOf(each) > 0.5 ? `needs ${secondsText(each)}` : 'misses the target'}`),
+    )
+    const sentence = `bsp reaches 97 % in ${secondsText(onFast)} at 1 Gbit/s and in ${secondsText(onSlow)} at 100 Mbit/s; with compression there, ${times}${aloneText(results)}`
     return { truths: [results.isFaster(onFast, onSlow), some(helps)], sentence }
   },
 }
