@@ -111,10 +111,10 @@ describe('stream', () => {
     async (fabric) => {
       const source = rows.slice(0, 2000).map((row, at) => (at > 1100 && row.colour === 'blue' ? { ...row, y: 'late' } : row))
       const spec = { source, systemOptions: { batchRows: 15 } }
-      const [one, two] = [await collect(spec), await collect({ ...spec, fabric, workers: 2 })]
-      expect(two.predictions.map((each) => each.class)).toEqual(one.predictions.map((each) => each.class))
-      expect(two.run.model.classes).toHaveLength(3)
-      expect(two.run.model.predict([{ a: 5, b: 5, colour: 'blue' }])).toMatchObject([{ class: 'late' }])
+      const [one, many] = [await collect(spec), await collect({ ...spec, fabric, workers: fabric === 'virtual' ? 7 : 2 })]
+      expect(many.predictions.map((each) => each.class)).toEqual(one.predictions.map((each) => each.class))
+      expect(many.run.model.classes).toHaveLength(3)
+      expect(many.run.model.predict([{ a: 5, b: 5, colour: 'blue' }])).toMatchObject([{ class: 'late' }])
     },
   )
 

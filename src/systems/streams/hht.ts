@@ -1,5 +1,6 @@
 import { HoeffdingModel } from './parts/hoeffding-model.ts'
 import { LeafChanges, mergeChanges } from './parts/leaf-changes.ts'
+import { mergeAll } from '../../engine/roles/rank-tree.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import type { Task } from '../../engine/roles/role.ts'
 import { option } from '../define.ts'
@@ -14,7 +15,7 @@ const message = defineRecord('changes', { values: 'float64[]' })
  *   every worker has the whole tree;  worker r takes the rows r, r + p, r + 2p, …
  *   for each of its rows:  predict;  add the row to its own changes of the leaf
  *   every s rows of the stream:
- *     all-gather the changes, and merge them into the leaves
+ *     merge the changes along a tree of the workers, and add the result to the leaves
  *     attempt to split each leaf that has had n_min new rows, as `st-vfdt` does;  all workers decide the same
  *
  * The paper summarises numbers in histograms that can be merged, and splits after each batch. This system is our combination of that
@@ -31,15 +32,16 @@ export const stHht = defineStreamSystem({
   rung: '1e-9',
   maxStaleness: '`exchangeRows` rows',
   bytesPerStep:
-    '(4 + 8(6 + 5d)·C)·(p−1) per exchange, for d numeric columns and the most pairs C of leaf and class on one worker; 16·2(p−1)/p per row for its prediction',
+    '(8 + 8(6 + 5d)·C)·2(p−1)/p per exchange, for d numeric columns and C pairs of leaf and class; rank 0 receives 8(p−1)/p per row for the scores (up to 16 with a live source or two workers)',
   workloads: ['hoeffding/sea', 'hoeffding/waveform', 'hoeffding/mnist'],
   deviations: [
     'Leaves keep a normal distribution per class instead of a histogram, and the Hoeffding bound decides when to split.',
-    'Every worker merges all changes and searches the splits, instead of one master.',
+    'Every worker gets the merged changes and searches the splits, instead of one master.',
   ],
   recovery: { fixedWorkers: 'each worker has statistics that it has not exchanged yet' },
   tuning:
     'Raise `exchangeRows` and `blockRows` if the workers mostly wait, or if the tree has many leaves. Lower `exchangeRows` if predictions must reflect recent rows. The other options are those of `st-vfdt`.',
+  predictedBy: 'turns',
   options: {
     ...treeOptions,
     exchangeRows: option.integer({ default: 1000, min: 1, max: 1e7, doc: 's, number of rows of the stream between two exchanges' }),
@@ -48,11 +50,17 @@ export const stHht = defineStreamSystem({
     const { rank, worldSize, width, options } = site
     const model = openModel(site, saved)
     const changes = new LeafChanges(model, saved?.['changes'].values as Float64Array | undefined)
+    const merged = new LeafChanges(model)
+
+    function merge(parts: readonly Uint8Array[]): Uint8Array {
+      merged.clear()
+      for (const bytes of parts) merged.merge(message.decode(bytes).values)
+      return message.encode({ values: merged.values })
+    }
 
     function* exchange(into: HoeffdingModel): Task {
-      const all = yield* site.gather(message.encode({ values: changes.values }))
-      const ofWorkers = all.map((bytes) => message.decode(bytes).values)
-      for (const leaf of mergeChanges(into, ofWorkers)) into.attemptSplit(leaf)
+      const all = yield* mergeAll(site, message.encode({ values: changes.values }), merge)
+      for (const leaf of mergeChanges(into, message.decode(all).values)) into.attemptSplit(leaf)
       if (into === model) changes.clear()
     }
 

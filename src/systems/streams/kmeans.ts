@@ -39,7 +39,7 @@ export const stKmeans = defineStreamSystem({
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the mean squared distance of each row from its centre, measured before the row moves the centre',
-  bytesPerStep: 'k(d+1)·8·2(p−1)/p per batch, and 16·2(p−1)/p per row for its prediction',
+  bytesPerStep: 'k(d+1)·8·2(p−1)/p per batch; rank 0 receives 8(p−1)/p per row for the scores (up to 16 with a live source or two workers)',
   lacks: ['tol', 'maxNoImprovement'],
   faultOutcome: 2,
   recovery: { fixedWorkers: 'each worker has its own sums of the current batch' },
@@ -48,10 +48,11 @@ export const stKmeans = defineStreamSystem({
     'Spark starts from random centres. Here k-means++ chooses them from the first 30·k rows. Until then, the first k rows serve as centres, so the numbers of the clusters change once.',
   ],
   tuning:
-    'Lower `decay` if the window score rises because the clusters move. A row loses half of its weight after ln 0.5 / ln `decay` batches.',
+    'Lower `decay` if the window score rises because the clusters move. A row loses half of its weight after ln 0.5 / ln `decay` batches. Raise `batchRows` if the workers mostly wait.',
   input: defineInput<CentresInput>(),
   tasks: ['clustering'],
   takes: 'scaled',
+  predictedBy: 'turns',
   options,
   open: (site, saved) => new MovingCentres(site, saved),
   predict({ centers }, block, { width }) {
@@ -87,6 +88,10 @@ class MovingCentres implements StreamLearner {
     if (saved || !initialCenters) return
     this.#centres.set(initialCenters)
     this.#counters[seeded] = 1
+  }
+
+  readsAllRows(): boolean {
+    return this.#counters[seeded] === 0
   }
 
   *process(block: StreamBlock): Task {

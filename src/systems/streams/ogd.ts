@@ -49,7 +49,8 @@ export const stOgd = defineStreamSystem({
   rung: '1e-9',
   maxStaleness: '`delay` batches',
   evaluates: 'the accuracy or R² of the predictions that were made before learning from each row',
-  bytesPerStep: 'K(d+1)·8·2(p−1)/p per batch for K outputs, and 16·2(p−1)/p per row for its prediction (8 for values)',
+  bytesPerStep:
+    'K(d+1)·8·2(p−1)/p per batch for K outputs; rank 0 receives 8(p−1)/p per row for the scores (up to 16 with a live source or two workers)',
   lacks: ['average', 'tol', 'nIterNoChange', 'classWeight'],
   faultOutcome: 2,
   recovery: { fixedWorkers: 'each worker has its own gradients of the current batch' },
@@ -63,6 +64,7 @@ export const stOgd = defineStreamSystem({
     'Lower `eta0` if the window score jumps; the regret bound needs 2·`radius` / G for gradients up to G. If the data drifts, use `learningRate=constant` with `eta0=0.01`, or `onDrift=reset`. Raise `batchRows` or `delay` if the workers mostly wait.',
   tasks: ['classification', 'regression'],
   takes: 'scaled',
+  predictedBy: 'turns',
   options,
   open: (site, saved) => new Descent(site, saved),
   predict({ coef, intercept }, block, shape) {

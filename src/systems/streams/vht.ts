@@ -1,9 +1,11 @@
 import { blockRange } from '../../base/block-range.ts'
 import { ConfigError } from '../../base/errors.ts'
+import type { RowRange } from '../../data/rows/row-numbers.ts'
 import { RowBuffers } from './parts/row-buffers.ts'
 import type { HoeffdingModel } from './parts/hoeffding-model.ts'
 import { LeafStatistics, type TableShape } from './parts/leaf-statistics.ts'
 import { betterSplit, type Split, SplitSearch } from './parts/split-search.ts'
+import { rankTree, type Subtree } from '../../engine/roles/rank-tree.ts'
 import { defineRecord, type RecordOf } from '../../engine/roles/records.ts'
 import type { State, Task } from '../../engine/roles/role.ts'
 import { defineMessages, type TypedMessages } from '../../engine/roles/typed-messages.ts'
@@ -47,6 +49,7 @@ const kinds = {
   replay: { leaf: 'int32', leaves: 'int32[]' },
 } as const
 const messages = defineMessages(kinds)
+type Post = TypedMessages<typeof kinds>
 const decisions = defineRecord('decisions', { leaf: 'int32', row: 'float64', ...split })
 const columnBlocks = defineRecord('columns', columns)
 
@@ -84,18 +87,20 @@ export const stVht = defineStreamSystem({
   rung: 'bit',
   maxStaleness: '`delay` rows',
   bytesPerStep:
-    '(4 + 8K)·(p−1)/p per row for K classes (without 8K for majority leaves), and 16·2(p−1)/p for its prediction; (40 + 16K)·(p−1)/p per attempt with two branches; 4(p−1)/p per split and per buffered row',
+    '(4 + 8K)·(p−1)/p per row for K classes (without 8K for majority leaves); (40 + 16K)·(p−1)/p per attempt with two branches; 4(p−1)/p per split and per buffered row',
   workloads: ['hoeffding/waveform', 'hoeffding/mnist', 'hoeffding/sea'],
   deviations: [
     'Every worker reads the rows itself, so the aggregator sends only their leaves.',
     'Rows are dense, so fixed blocks of columns balance the load. The paper assigns each pair of leaf and column by a hash. Rank 0 has a block, too.',
     'For naive Bayes in the leaves, the workers also return the likelihoods of their columns.',
+    'The messages follow a tree of the workers, in which each combines the answers of up to four others.',
     'The time of a decision is counted in rows, so that a run can be repeated.',
     'A leaf learns from its buffer only after the decision, even if it does not split. Rows that are still buffered at the end of the stream are not in the model.',
   ],
   recovery: { fixedWorkers: 'each worker has the statistics of its columns' },
   tuning:
     'With fewer than about 100 columns per worker, `st-vfdt` is faster. On a slow network, raise `blockRows`, and set `delay` and `leafPrediction=mc`. With `buffer` equal to `delay`, no row is shed. The other options are those of `st-vfdt`.',
+  predictedBy: 'rank 0',
   outboxBytes: 2 ** 20,
   options,
   open: (site, saved) => (site.rank === 0 ? new Aggregator(site, saved) : localStatistics(site, saved)),
@@ -112,7 +117,8 @@ interface Attempt {
 
 class Aggregator implements StreamLearner {
   readonly #site: Site
-  readonly #post: TypedMessages<typeof kinds>
+  readonly #post: Post
+  readonly #children: readonly Subtree[]
   readonly #model: HoeffdingModel
   readonly #buffers: RowBuffers
   readonly #attempts: Attempt[]
@@ -130,6 +136,7 @@ class Aggregator implements StreamLearner {
     // The aggregator stores all columns, because it must sort the rows again.
     this.#buffers = new RowBuffers(buffer, { start: 0, end: site.width }, saved)
     this.#post = messages.on(site)
+    this.#children = rankTree(site).children
     this.#model = openModel(site, saved, blockRange(site.width, site.worldSize, 0))
     this.#attempts = decisions.fromState(saved).map(({ leaf, row, ...best }) => ({ leaf, row, split: best, isOpen: false }))
   }
@@ -224,8 +231,7 @@ class Aggregator implements StreamLearner {
 
   /** Adds the results of the other workers to an attempt. */
   *#complete(attempt: Attempt): Task {
-    for (let rank = 1; attempt.isOpen && rank < this.#site.worldSize; rank++)
-      attempt.split = betterSplit(attempt.split, yield* this.#post.receive('result', rank))
+    if (attempt.isOpen) attempt.split = yield* bestSplit(this.#post, this.#children, attempt.split)
     attempt.isOpen = false
   }
 
@@ -235,10 +241,7 @@ class Aggregator implements StreamLearner {
     const likelihoods = this.#likelihoods
     for (; this.#sent[0]?.end <= until; this.#sent.shift()) {
       const { start, end, countReplayed } = this.#sent[0]
-      for (let rank = 1; tree.needsLikelihoods && rank < this.#site.worldSize; rank++) {
-        const { values } = yield* this.#post.receive('likelihoods', rank)
-        for (let i = 0, at = start * statistics.classes; i < values.length; i++) likelihoods[at + i] += values[i]
-      }
+      if (tree.needsLikelihoods) yield* addLikelihoods(this.#post, this.#children, likelihoods, start * statistics.classes)
       for (let row = start; row < end; row++) {
         const [leaf, code] = [this.#leaves[row], this.#codes[row]]
         const predicted = tree.predict(leaf, tree.needsLikelihoods && code !== resting ? likelihoods : undefined, row * statistics.classes)
@@ -252,9 +255,9 @@ class Aggregator implements StreamLearner {
     }
   }
 
-  /** Sends a message to all other workers. */
+  /** Sends a message to the children, which pass it on to all other workers. */
   *#tell<K extends keyof typeof kinds>(kind: K, fields: RecordOf<(typeof kinds)[K]>): Task {
-    for (let rank = 1; rank < this.#site.worldSize; rank++) yield* this.#post.send(rank, kind, ...([fields] as never))
+    for (const child of this.#children) yield* this.#post.send(child.start, kind, ...([fields] as never))
   }
 
   state(): State {
@@ -265,31 +268,34 @@ class Aggregator implements StreamLearner {
   /** Joins the statistics of all columns. */
   *model(): Task<State> {
     const model = this.#model
-    const all = new LeafStatistics(model.tree.shape)
-    all.copyColumns(model.statistics)
-    for (let rank = 1; rank < this.#site.worldSize; rank++)
-      all.copyColumns(columnsFrom(yield* this.#post.receive('columns', rank), this.#site, rank))
-    return model.state(all)
+    return model.state(yield* joinedColumns(this.#site, model.tree.shape, model.statistics))
   }
 }
 
 /** The workers other than rank 0. They know nothing about the tree except the numbers of its leaves. */
 function localStatistics(site: Site, saved: State | undefined): StreamLearner {
-  const { send, receive } = messages.on(site)
+  const post = messages.on(site)
+  const { send, receive } = post
+  const { parent = 0, children } = rankTree(site)
   const [restored] = columnBlocks.fromState(saved)
   let shape: TableShape = restored ?? startingShape(site)
-  const statistics = columnsFrom(restored ?? { ...shape, leaves: new Int32Array(), records: new Float64Array() }, site, site.rank)
+  const statistics = columnsFrom(
+    restored ?? { ...shape, leaves: new Int32Array(), records: new Float64Array() },
+    blockRange(site.width, site.worldSize, site.rank),
+  )
   const buffers = new RowBuffers(site.options.buffer, statistics.columns, saved)
   const search = new SplitSearch(site.options)
   const usesBayes = site.options.leafPrediction !== 'mc'
   let likelihoods = new Float64Array()
-  const packed = () => ({ ...shape, leaves: statistics.leaves, records: statistics.pack(statistics.leaves) })
+  const packed = (of: LeafStatistics) => ({ ...shape, leaves: of.leaves, records: of.pack(of.leaves) })
   return {
     *process(block) {
       for (let start = 0; ; ) {
-        const message = yield* receive(['rows', 'compute', 'drop', 'replay', 'widen', 'end'], 0)
+        const message = yield* receive(['rows', 'compute', 'drop', 'replay', 'widen', 'end'], parent)
+        for (const child of children) yield* send(child.start, message.kind, ...([message] as never))
         if (message.kind === 'end') return
-        if (message.kind === 'compute') yield* send(0, 'result', search.best(statistics, message.leaf))
+        if (message.kind === 'compute')
+          yield* send(parent, 'result', yield* bestSplit(post, children, search.best(statistics, message.leaf)))
         else if (message.kind === 'drop') statistics.drop(message.leaves)
         else if (message.kind === 'replay') addBuffered(statistics, buffers.take(message.leaf), message.leaves)
         else if (message.kind === 'widen') {
@@ -299,14 +305,16 @@ function localStatistics(site: Site, saved: State | undefined): StreamLearner {
           const length = message.leaves.length * statistics.classes
           if (likelihoods.length < length) likelihoods = new Float64Array(length)
           addRows(statistics, buffers, block, start, message.leaves, usesBayes ? likelihoods : undefined)
-          if (usesBayes) yield* send(0, 'likelihoods', { values: likelihoods.subarray(0, length) })
           start += message.leaves.length
+          if (!usesBayes) continue
+          yield* addLikelihoods(post, children, likelihoods, 0)
+          yield* send(parent, 'likelihoods', { values: likelihoods.subarray(0, length) })
         }
       }
     },
-    state: () => ({ ...columnBlocks.toState([packed()]), ...buffers.state() }),
+    state: () => ({ ...columnBlocks.toState([packed(statistics)]), ...buffers.state() }),
     *model() {
-      yield* send(0, 'columns', packed())
+      yield* send(parent, 'columns', packed(children.length > 0 ? yield* joinedColumns(site, shape, statistics) : statistics))
       return {}
     },
   }
@@ -338,9 +346,36 @@ function addBuffered(statistics: LeafStatistics, rows: readonly Float64Array[], 
     if (leaves[at] !== resting) statistics.add(statistics.of(leaves[at]), row[0] * statistics.stride, row, 1)
 }
 
-/** The statistics of the columns of a worker, from their packed form. */
-function columnsFrom(packed: RecordOf<typeof columns>, { width, worldSize }: Site, rank: number): LeafStatistics {
-  const statistics = new LeafStatistics(packed, blockRange(width, worldSize, rank))
+/** The best of a worker's own split and those that its children report. */
+function* bestSplit(post: Post, children: readonly Subtree[], own: Split): Task<Split> {
+  let best = own
+  for (const child of children) best = betterSplit(best, yield* post.receive('result', child.start))
+  return best
+}
+
+/** Adds the next likelihoods of each child to those from `into[at]` on. */
+function* addLikelihoods(post: Post, children: readonly Subtree[], into: Float64Array, at: number): Task {
+  for (const child of children) {
+    const { values } = yield* post.receive('likelihoods', child.start)
+    for (let i = 0; i < values.length; i++) into[at + i] += values[i]
+  }
+}
+
+/** The statistics of a worker and of all workers below it. */
+function* joinedColumns(site: Site, shape: TableShape, own: LeafStatistics): Task<LeafStatistics> {
+  const tree = rankTree(site)
+  const firstColumn = (rank: number): number => blockRange(site.width, site.worldSize, rank).start
+  const columnsOf = ({ start, end }: Subtree): RowRange => ({ start: firstColumn(start), end: firstColumn(end) })
+  const all = new LeafStatistics(shape, columnsOf(tree))
+  all.copyColumns(own)
+  for (const child of tree.children)
+    all.copyColumns(columnsFrom(yield* messages.on(site).receive('columns', child.start), columnsOf(child)))
+  return all
+}
+
+/** The statistics of some columns, from their packed form. */
+function columnsFrom(packed: RecordOf<typeof columns>, range: RowRange): LeafStatistics {
+  const statistics = new LeafStatistics(packed, range)
   statistics.unpack(packed.leaves, packed.records)
   return statistics
 }

@@ -6,7 +6,7 @@ import { data, type Dataset, fit as fitted, type FitRun, type FitSpec } from '..
 import { hasMpi } from '../../contracts/built.ts'
 import { slow, slowExcept } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
-import { summedBytes } from '../traffic.ts'
+import { messageBytes, summedBytes } from '../traffic.ts'
 
 const folder = tempFolder('streams')
 const waves = await data.load('waveform-21', { rows: 1200, testRows: 300 })
@@ -40,7 +40,7 @@ describe('st-ogd', () => {
     const [p, outputs, d, batches] = [3, 3, 21, 120]
     const [now, later] = await Promise.all([0, 3].map((delay) => learn('st-ogd', waves, { batchRows: 10, delay }, { workers: p })))
     // The last 8 bytes are the loss of the result.
-    const bytes = 2 * (p - 1) * (8 * outputs * (d + 1) * batches + 16 * waves.rows + 8)
+    const bytes = 2 * (p - 1) * (8 * outputs * (d + 1) * batches + 8)
     expect([summedBytes(now!), summedBytes(later!)]).toEqual([bytes, bytes])
     expect(now!.traffic.phases['sum']!.operations - later!.traffic.phases['sum']!.operations).toBe(p * (batches - batches / 4))
   })
@@ -85,7 +85,10 @@ describe('st-kmeans', () => {
   it('sends the bytes of its formula', async () => {
     const [p, k, d] = [3, 5, 5]
     // The first 150 rows choose the centres without an all-reduce.
-    expect(summedBytes(await learn('st-kmeans', blobs, { k }, { workers: p }))).toBe(2 * (p - 1) * (8 * k * (d + 1) * 10 + 16 * blobs.rows))
+    const run = await learn('st-kmeans', blobs, { k }, { workers: p })
+    expect(summedBytes(run)).toBe(2 * (p - 1) * 8 * k * (d + 1) * 10)
+    // Each of the five blocks needs one message from two workers, with a header of 8 bytes.
+    expect(messageBytes(run)).toBe(8 * Math.floor((blobs.rows * (p - 1)) / p) + 5 * (p - 1) * 8)
   })
 })
 

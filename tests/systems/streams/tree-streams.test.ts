@@ -98,7 +98,7 @@ describe('st-vht', () => {
     // The shape is sent once. At the end, each worker sends the statistics of its one column.
     const once = 16 + (28 + 8 * K * 6)
     expect(bytesIn(record, 'post')).toBe((p - 1) * ((4 + 8 * K) * rows + (40 + 16 * K) * attempts + once) + 8 * messages)
-    expect(bytesIn(record, 'sum')).toBe(16 * 2 * (p - 1) * rows)
+    expect(bytesIn(record, 'sum')).toBe(0)
   })
 })
 
@@ -120,8 +120,9 @@ describe('st-hht', () => {
     const [p, d, pairs, exchanges] = [3, 3, 2, 4]
     const record = await run('st-hht', p, sea, { exchangeRows: 250, delta: 1e-300 })
     // The exchanges before the first row and for the result are empty.
-    expect(bytesIn(record, 'gather')).toBe(p * (p - 1) * (exchanges * (4 + 8 * (6 + 5 * d) * pairs) + 2 * 4))
-    expect(bytesIn(record, 'sum')).toBe(16 * 2 * (p - 1) * sea.rows)
+    const changes = 2 * (p - 1) * (exchanges * (8 + 8 * (6 + 5 * d) * pairs) + 2 * 8)
+    const predictions = 8 * Math.floor((sea.rows * (p - 1)) / p) + (sea.rows / 250) * (p - 1) * 8
+    expect(bytesIn(record, 'post')).toBe(changes + predictions)
   })
 })
 

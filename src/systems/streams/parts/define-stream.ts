@@ -6,6 +6,7 @@ import {
   type RoleDescription,
   type RoleSystem,
 } from '../../define.ts'
+import { usesTree } from '../../../engine/roles/rank-tree.ts'
 import type { SystemDescription } from '../../metadata.ts'
 import { type StreamCode, streamMetrics, streamOptions } from './stream-code.ts'
 import { runStream } from './stream-role.ts'
@@ -25,12 +26,13 @@ export interface StreamSystem<O extends OptionSpecs = OptionSpecs> extends RoleS
 export function defineStreamSystem<const O extends OptionSpecs = Record<never, never>, Input extends object = object>(
   description: StreamDescription<O, Input>,
 ): StreamSystem<O & typeof streamOptions> {
-  const { tasks, takes, open, predict, options, ...described } = description
-  const stream = { tasks, takes, open, predict } as StreamCode
+  const { tasks, takes, predictedBy, open, predict, options, ...described } = description
+  const stream = { tasks, takes, predictedBy, open, predict } as StreamCode
   const system = defineRoleSystem({
     family: 'streams',
     outboxBytes: 0,
     ...described,
+    ...(predictedBy === 'turns' && !described.outboxBytes && { outboxBytes: 2 ** 20, sendsMessages: usesTree }),
     // Only rank 0 knows the position in the source.
     ...(described.replicated && { stateFrom: 'rank 0' }),
     options: { ...options, ...streamOptions } as O & typeof streamOptions,

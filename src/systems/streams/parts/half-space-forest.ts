@@ -36,6 +36,10 @@ const sizeLimit = 0.1
 /** Converts a feature or a threshold to an integer, which can be compared without a branch. All thresholds are between −2 and 3. */
 export const fixedPoint = (value: number): number => (Math.max(-3, Math.min(3, value)) * 2 ** 27) | 0
 
+/** The position of a value between the limits of feature `j`, as a {@link fixedPoint} number. */
+const withinLimits = (value: number, limits: readonly number[], j: number): number =>
+  fixedPoint((value - limits[2 * j]) / (limits[2 * j + 1] - limits[2 * j]))
+
 /** Some of the trees of a forest. A tree depends only on the seed and its number. */
 export class HalfSpaceForest {
   readonly rules: ForestRules
@@ -139,16 +143,18 @@ export class HalfSpaceForest {
    * @param learns - Whether each row is then added to the masses of the current window
    */
   walk(x: Float64Array, count: number, sums: Float64Array, learns: boolean): void {
-    const { limits, windowSize } = this.rules
+    const { limits, windowSize, height } = this.rules
     const width = this.#width
     const scaled = this.#scaled
+    // The paths of a few trees read only a small part of a wide row.
+    const scalesAll = 2 * (this.nodes.length / this.#treeLength) * (height + 1) > width
     for (let start = 0; start < count; ) {
       const rows = Math.min(count - start, batchRows, learns ? windowSize - (this.rows % windowSize) : count)
-      for (let row = 0, at = 0; row < rows; row++)
-        for (let j = 0; j < width; j++, at++)
-          scaled[at] = fixedPoint((x[start * width + at] - limits[2 * j]) / (limits[2 * j + 1] - limits[2 * j]))
+      const unscaled = scalesAll ? undefined : x.subarray(start * width)
+      for (let row = 0, at = 0; scalesAll && row < rows; row++)
+        for (let j = 0; j < width; j++, at++) scaled[at] = withinLimits(x[start * width + at], limits, j)
       const own = sums.subarray(start, start + rows).fill(0)
-      for (let base = 0; base < this.nodes.length; base += this.#treeLength) this.#descend(base, own, learns)
+      for (let base = 0; base < this.nodes.length; base += this.#treeLength) this.#descend(base, own, learns, unscaled)
       start += rows
       if (learns) this.rows += rows
       if (learns && this.rows % windowSize === 0) this.#startWindow()
@@ -156,7 +162,7 @@ export class HalfSpaceForest {
   }
 
   /** Moves a batch down one tree, level by level. The rows do not depend on each other, so the processor loads many nodes at once. */
-  #descend(base: number, sums: Float64Array, learns: boolean): void {
+  #descend(base: number, sums: Float64Array, learns: boolean, unscaled: Float64Array | undefined): void {
     const { nodes } = this
     const { height, variant } = this.rules
     const [width, scaled, added] = [this.#width, this.#scaled, Number(learns)]
@@ -168,6 +174,7 @@ export class HalfSpaceForest {
     for (let depth = 0; depth <= height; depth++) {
       const weight = 1 << depth
       const mostToEnd = depth === height ? windowSize : Math.ceil(sizeLimit * windowSize) - 1
+      if (unscaled) this.#scaleNext(base, unscaled, sums.length)
       for (let row = 0; row < sums.length; row++) {
         const node = at[row]
         const p = base + 4 * node
@@ -178,6 +185,15 @@ export class HalfSpaceForest {
         nodes[p + latest] += added
         at[row] = 2 * node + ((nodes[p + 1] - 1 - scaled[row * width + nodes[p]]) >>> 31)
       }
+    }
+  }
+
+  /** Scales the one feature of each row that its current node tests. */
+  #scaleNext(base: number, x: Float64Array, rows: number): void {
+    const { limits } = this.rules
+    for (let row = 0, first = 0; row < rows; row++, first += this.#width) {
+      const j = this.nodes[base + 4 * this.#at[row]]
+      this.#scaled[first + j] = withinLimits(x[first + j], limits, j)
     }
   }
 

@@ -36,6 +36,21 @@ export class LeafChanges {
     if (tree.collects(leaf)) statistics.add(values, p + headLength, x, at)
   }
 
+  /** Adds the {@link values} of another worker. */
+  merge(other: Float64Array): void {
+    const { statistics } = this.#model
+    const length = headLength + statistics.stride
+    for (let at = 0; at < other.length; at += length) {
+      const known = this.#positions.get(this.#key(other[at], other[at + 1]))
+      const p = known ?? this.#append(other[at], other[at + 1])
+      if (known === undefined) this.#values.set(other.subarray(at, at + length), p)
+      else {
+        for (let i = 2; i < headLength; i++) this.#values[p + i] += other[at + i]
+        statistics.merge(this.#values, p + headLength, other, at + headLength)
+      }
+    }
+  }
+
   clear(): void {
     this.#values.fill(0, 0, this.#length)
     this.#length = 0
@@ -61,16 +76,15 @@ export class LeafChanges {
   }
 }
 
-/** Adds the changes of all workers to a model, in their order. @returns the leaves whose grace period is over, in ascending order */
-export function mergeChanges({ tree, statistics }: HoeffdingModel, ofWorkers: readonly Float64Array[]): number[] {
+/** Adds changes to a model. @returns the leaves whose grace period is over, in ascending order */
+export function mergeChanges({ tree, statistics }: HoeffdingModel, values: Float64Array): number[] {
   const collected = new Map<number, number>()
-  for (const values of ofWorkers)
-    for (let p = 0; p < values.length; p += headLength + statistics.stride) {
-      const [leaf, y, rows] = [values[p], values[p + 1], values[p + 2]]
-      tree.count(leaf, y, rows, values[p + 3], values[p + 4])
-      if (!tree.collects(leaf)) continue
-      statistics.merge(leaf, y, values, p + headLength)
-      collected.set(leaf, (collected.get(leaf) ?? 0) + rows)
-    }
+  for (let p = 0; p < values.length; p += headLength + statistics.stride) {
+    const [leaf, y, rows] = [values[p], values[p + 1], values[p + 2]]
+    tree.count(leaf, y, rows, values[p + 3], values[p + 4])
+    if (!tree.collects(leaf)) continue
+    statistics.merge(statistics.of(leaf), y * statistics.stride, values, p + headLength)
+    collected.set(leaf, (collected.get(leaf) ?? 0) + rows)
+  }
   return [...collected].flatMap(([leaf, rows]) => (tree.isDue(leaf, rows) ? [leaf] : [])).sort((a, b) => a - b)
 }

@@ -122,11 +122,10 @@ export class LeafStatistics {
     }
   }
 
-  /** Adds the record at `from[at]` to the record of class `y` of a leaf, by the formula of Chan, Golub and LeVeque. */
-  merge(leaf: number, y: number, from: Float64Array, at: number): void {
-    const records = this.of(leaf)
-    const end = (y + 1) * this.stride
-    let p = y * this.stride
+  /** Adds the record at `from[at]` to the record at `records[first]`, by the formula of Chan, Golub and LeVeque. */
+  merge(records: Float64Array, first: number, from: Float64Array, at: number): void {
+    const end = first + this.stride
+    let p = first
     records[p++] += from[at++]
     for (let i = 0; i < this.#numeric.length; i++, p += 5, at += 5) {
       const [n, more] = [records[p], from[at]]

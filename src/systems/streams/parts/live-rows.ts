@@ -33,6 +33,13 @@ export interface RawRows {
   readonly targets: F64
 }
 
+/** Raw rows of any type, in which an element means value·scale + shift. */
+export interface StoredRows extends Omit<RawRows, 'features'> {
+  readonly features: Float32Array | Float64Array | Int32Array | Uint8Array
+  readonly scale?: number
+  readonly shift?: number
+}
+
 /** The rows of one step, which may be none. Undefined ends the run. Checkpoints leave out rows that are tentative. */
 export type StepRows = (RawRows & { readonly saves: boolean; readonly isTentative: boolean }) | undefined
 

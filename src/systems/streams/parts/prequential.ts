@@ -4,7 +4,8 @@ import { extremeText } from './extreme-values.ts'
 import { RunningScores, type StreamScores } from './running-scores.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Site, State, Task } from '../../../engine/roles/role.ts'
-import { mostLiveClasses, type Outputs, type RawRows, type RawShape } from './live-rows.ts'
+import { mostLiveClasses, type Outputs, type RawShape, type StoredRows } from './live-rows.ts'
+import { PredictionExchange } from './prediction-exchange.ts'
 import { PreparedBlock } from './prepared-block.ts'
 import { type StreamCode, type StreamLearner, type StreamSite, type StreamOptions, vectors } from './stream-code.ts'
 
@@ -19,8 +20,8 @@ const youngTreeRows = 2000
 const [seen, known, drifts, pending, leftOut] = [0, 1, 2, 3, 4] as const
 
 /**
- * Prequential evaluation: the learner predicts each row, the prediction is scored, and only then does the row change the model. All workers
- * score all rows, so they detect the same drift without a message.
+ * Prequential evaluation: the learner predicts each row, the prediction is scored, and only then does the row change the model. If only
+ * rank 0 gets the predictions, it scores them, and tells the others when drift resets the model.
  */
 export class Prequential {
   readonly #code: StreamCode
@@ -32,11 +33,10 @@ export class Prequential {
   readonly #counters = new Float64Array(5)
   /** The row numbers of the last drifts, from 1, as a ring. */
   readonly #driftRows = new Float64Array(keptDrifts)
-  /** The predictions and details of a block, for one all-reduce. */
-  readonly #summed: F64
+  readonly #exchange: PredictionExchange
   #learner: StreamLearner
 
-  constructor(code: StreamCode, site: Site<unknown, StreamOptions>, raw: RawShape) {
+  constructor(code: StreamCode, site: Site<unknown, StreamOptions>, raw: RawShape, isLive: boolean) {
     const { options } = site
     const { task } = raw
     this.#code = code
@@ -45,7 +45,7 @@ export class Prequential {
     this.#site = { ...site, ...this.#block.shape }
     this.#scores = new RunningScores(task, site.classes || mostLiveClasses, options.window)
     this.#detector = new DriftDetector(options.driftDelta, task === 'classification' || task === 'anomalies')
-    this.#summed = new Float64Array(2 * options.blockRows)
+    this.#exchange = new PredictionExchange(this.#site, this.#block, code, isLive)
     if (task === 'classification') this.#counters[known] = site.classes
     const { resumed } = site
     if (resumed) for (const [name, values] of Object.entries(this.#arrays())) values.set(resumed[name].values as F64)
@@ -62,9 +62,10 @@ export class Prequential {
   }
 
   /** Cuts raw rows into blocks, and processes them. A block ends at a multiple of `blockRows`, and before a new class. */
-  *process(raw: RawRows, outputs?: Outputs): Task {
+  *process(raw: StoredRows, outputs?: Outputs): Task {
     const [block, counters] = [this.#block, this.#counters]
-    const { blockRows } = this.#options
+    const { blockRows, onDrift } = this.#options
+    const { reachesAll } = this.#exchange
     const hasClasses = block.shape.task === 'classification'
     for (let start = 0; start < raw.rows; start += block.rows) {
       const classesBefore = counters[known]
@@ -74,19 +75,20 @@ export class Prequential {
       while (end < limit && !(raw.targets[end] >= counters[known])) end++
       block.first = this.rows
       block.classes = counters[known]
-      block.fill(raw, start, end, true)
+      const takesTurns = this.#code.predictedBy === 'turns' && !this.#learner.readsAllRows?.()
+      block.fill(raw, start, end, true, takesTurns ? this.#site : undefined)
       yield* this.#learner.process(block)
-      if (this.#site.worldSize > 1) yield* this.#sumPredictions()
-      this.#learner.finish?.(block)
-      block.restoreUnits()
-      // The learner knows a new class only from the target of this very row.
-      if (hasClasses && block.predictions[0] >= classesBefore) block.predictions[0] = Number.NaN
-      if (hasClasses && block.classes === 0) block.predictions.fill(Number.NaN)
-      this.#score(raw.targets, start, outputs)
+      yield* this.#exchange.run()
+      if (reachesAll || this.#site.rank === 0) {
+        this.#finish(classesBefore)
+        this.#score(raw.targets, start, outputs)
+      }
       counters[seen] += block.rows
       counters[leftOut] += block.extremeRows
       if (block.extremes.length > 0) this.#handleExtremes(start, outputs)
-      if (counters[pending] === 0 || this.rows % blockRows !== 0) continue
+      if (this.rows % blockRows !== 0) continue
+      if (onDrift === 'reset' && !reachesAll) yield* this.#site.broadcast(counters.subarray(pending, pending + 1))
+      if (counters[pending] === 0) continue
       block.preparation.extremes.restart()
       this.#reset()
     }
@@ -124,15 +126,15 @@ export class Prequential {
     }
   }
 
-  *#sumPredictions(): Task {
-    const { rows, predictions, details, shape } = this.#block
-    if (shape.task === 'regression' || shape.task === 'anomalies') return yield* this.#site.sum(predictions.subarray(0, rows))
-    const both = this.#summed.subarray(0, 2 * rows)
-    both.set(predictions.subarray(0, rows))
-    both.set(details.subarray(0, rows), rows)
-    yield* this.#site.sum(both)
-    predictions.set(both.subarray(0, rows))
-    details.set(both.subarray(rows))
+  /** Completes the predictions of the block. @param classesBefore - The number of classes before its first row */
+  #finish(classesBefore: number): void {
+    const block = this.#block
+    this.#learner.finish?.(block)
+    block.restoreUnits()
+    if (block.shape.task !== 'classification') return
+    // The learner knows a new class only from the target of this very row.
+    if (block.predictions[0] >= classesBefore) block.predictions[0] = Number.NaN
+    if (block.classes === 0) block.predictions.fill(Number.NaN)
   }
 
   /** Scores the block, whose raw targets begin at `start`. A row of a class without a prediction counts as an error. */

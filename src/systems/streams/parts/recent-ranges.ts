@@ -3,6 +3,7 @@
  * rows, and follows a column row by row only while its values stay close together, so an ordinary stream costs almost nothing.
  */
 import type { F64 } from '../../../base/memory/dtype.ts'
+import { upTo } from '../../../base/up-to.ts'
 
 /** One in this many rows is sampled. A prime number avoids the usual periods of data. */
 const sampleRows = 101
@@ -18,6 +19,9 @@ const [doubtedWidth, neededChanges, numSamples, mean, last, changes, low, high, 
 
 export class RecentRanges {
   readonly #state: F64
+  readonly #all: readonly number[]
+  /** The followed columns. Only a sample can add one, so the list is rebuilt after it. */
+  #followed: readonly number[] | undefined
 
   /** The length of the state. */
   static words(numColumns: number): number {
@@ -26,6 +30,7 @@ export class RecentRanges {
 
   constructor(state: F64) {
     this.#state = state
+    this.#all = upTo((state.length - headWords) / recordWords)
   }
 
   restart(): void {
@@ -44,6 +49,15 @@ export class RecentRanges {
     const state = this.#state
     state[countdown] = (state[countdown] || sampleRows) - 1
     return state[countdown] === 0 || state[numFollowed] > 0
+  }
+
+  /** The columns that {@link add} needs of a wanted row. */
+  wantedColumns(): readonly number[] {
+    const state = this.#state
+    if (state[countdown] === 0) this.#followed = undefined
+    else if (this.#followed?.length !== state[numFollowed])
+      this.#followed = (this.#followed ?? this.#all).filter((column) => state[headWords + column * recordWords + changes] > 0)
+    return this.#followed ?? this.#all
   }
 
   /** @returns the recent range, if it should replace the range of the column */

@@ -25,20 +25,28 @@ export class RunningPreparation {
    * `extremes` follows, except in older files.
    */
   readonly state: F64
+  /** The part of `state` before that of `extremes`. */
+  readonly statistics: F64
+  /** The position of the statistics of each raw column, or −1 for text. */
+  readonly numberStarts: Int32Array
+  readonly hasText: boolean
+  readonly takes: StreamTakes
   readonly extremes: ExtremeValues
   /** The last row of {@link clip}, followed by its target. */
   readonly clipped: F64
   /** The position of the statistics of each column, and their end. */
   readonly #starts: number[] = [numberWords]
-  readonly #takes: StreamTakes
   readonly #categories: Int32Array
+  /** {@link clip} checks the first `#numWatched` of these columns. */
+  readonly #watched: Int32Array
+  #numWatched = 0
 
   /**
    * @param categories - For each raw column, its number of categories; 0 for numbers
    * @param dates - The columns whose values are days
    */
   constructor(takes: StreamTakes, categories: readonly number[], dates: readonly number[] = []) {
-    this.#takes = takes
+    this.takes = takes
     this.#categories = Int32Array.from(categories, (count) => Math.min(count, mostCategories))
     this.width = takes === 'scaled' ? this.#categories.reduce((sum, count) => sum + Math.max(1, count), 0) : categories.length
     let words = numberWords
@@ -49,11 +57,29 @@ export class RunningPreparation {
     this.state = new Float64Array(words + ExtremeValues.words(categories.length))
     this.extremes = new ExtremeValues(this.state.subarray(words), categories.length, dates)
     this.clipped = new Float64Array(categories.length + 1)
+    this.statistics = this.state.subarray(0, words)
+    this.numberStarts = this.#categories.map((count, j) => (count === 0 ? this.#starts[j] : -1))
+    this.hasText = this.numberStarts.includes(-1)
+    this.#watched = new Int32Array(categories.length)
+    this.watch()
+  }
+
+  /**
+   * Lets {@link clip} skip the columns whose next values are all normal. This holds until an extreme value restarts the statistics.
+   * @param bounds - The lowest and highest of these values (default: unknown)
+   */
+  watch(bounds?: { readonly lows: F64; readonly highs: F64 }): void {
+    const { ranges } = this.extremes
+    this.#numWatched = 0
+    for (let j = 0; j < this.#categories.length; j++) {
+      const mayLeave = !bounds || bounds.lows[j] < ranges[2 * j] || bounds.highs[j] > ranges[2 * j + 1]
+      if (mayLeave && this.#categories[j] === 0) this.#watched[this.#numWatched++] = j
+    }
   }
 
   /** Forgets the statistics, but not the ranges of `extremes`. */
   restart(): void {
-    this.state.fill(0, 0, this.#starts.at(-1))
+    this.statistics.fill(0)
   }
 
   /** Checks a row for extreme values. @returns whether it has changed one, so that {@link clipped} must replace the row */
@@ -66,17 +92,18 @@ export class RunningPreparation {
   #review(raw: F64, from: number, target: number, row: number, hasChanged: boolean): void {
     const { extremes, clipped } = this
     const width = this.#categories.length
-    for (let j = 0; j <= width; j++) extremes.review(j, hasChanged ? clipped[j] : j < width ? raw[from + j] : target, row)
+    for (const j of extremes.recent.wantedColumns()) extremes.review(j, hasChanged ? clipped[j] : j < width ? raw[from + j] : target, row)
   }
 
   #isOutside(raw: F64, from: number, target: number): boolean {
     const { ranges } = this.extremes
-    const categories = this.#categories
-    const width = categories.length
+    const watched = this.#watched
+    const width = this.#categories.length
     // Almost all rows are within the ranges, so this loop is kept short.
-    for (let j = 0; j < width; j++) {
+    for (let at = 0; at < this.#numWatched; at++) {
+      const j = watched[at]
       const value = raw[from + j]
-      if ((value < ranges[2 * j] || value > ranges[2 * j + 1]) && categories[j] === 0) return true
+      if (value < ranges[2 * j] || value > ranges[2 * j + 1]) return true
     }
     return target < ranges[2 * width] || target > ranges[2 * width + 1]
   }
@@ -86,9 +113,10 @@ export class RunningPreparation {
     const { ranges } = extremes
     const width = this.#categories.length
     let hasChanged = false
-    for (let j = 0; j <= width; j++) {
+    for (let at = 0; at <= this.#numWatched; at++) {
+      const j = at < this.#numWatched ? this.#watched[at] : width
       const value = j < width ? raw[from + j] : target
-      if (!(value < ranges[2 * j] || value > ranges[2 * j + 1]) || (j < width && this.#categories[j] > 0)) continue
+      if (!(value < ranges[2 * j] || value > ranges[2 * j + 1])) continue
       const admitted = extremes.admit(j, value, row)
       if (admitted === value) continue
       if (!hasChanged) clipped.fill(target).set(raw.subarray(from, from + width))
@@ -98,7 +126,7 @@ export class RunningPreparation {
     return hasChanged
   }
 
-  /** Call it after each row. It restarts the statistics that already contain an extreme value, and returns the values to report. */
+  /** Call it after the rows are converted. It restarts the statistics that already contain an extreme value, and returns the values to report. */
   takeExtremes(): Extreme[] {
     const found = this.extremes.found.splice(0)
     for (const { column } of found.filter(needsRestart)) {
@@ -115,25 +143,31 @@ export class RunningPreparation {
     if (this.extremes.found.length > 0) this.takeExtremes()
   }
 
+  /** Adds the numbers of a row to the statistics, without converting them. */
+  learnNumbers(raw: F64, from: number): void {
+    const { state, numberStarts } = this
+    for (let j = 0; j < numberStarts.length; j++)
+      if (numberStarts[j] >= 0 && !Number.isNaN(raw[from + j])) addNumber(state, numberStarts[j], raw[from + j])
+  }
+
   /**
-   * Converts one row, which starts at `raw[from]`, to the features from `into[to]` on.
+   * Converts one row, which starts at `raw[from]`, to the features from `into[to]` on. Not for `codes and gaps`.
    * @param learns - Whether the row is added to the statistics first
+   * @param isTextOnly - The numbers are already learned and converted, so they are only copied
    */
-  convert(raw: F64, from: number, into: F64, to: number, learns: boolean): void {
+  convert(raw: F64, from: number, into: F64, to: number, learns: boolean, isTextOnly = false): void {
     const { state } = this
     const categories = this.#categories
-    if (this.#takes === 'codes and gaps') {
-      for (let j = 0; j < categories.length; j++) into[to + j] = raw[from + j]
-      return
-    }
-    const isScaled = this.#takes === 'scaled'
+    const isScaled = this.takes === 'scaled'
     for (let j = 0, at = numberWords, out = to; j < categories.length; j++) {
       const value = raw[from + j]
       const isThere = !Number.isNaN(value)
       const count = categories[j]
       if (count === 0) {
-        if (learns && isThere) addNumber(state, at, value)
-        into[out++] = isScaled ? (isThere ? standardised(state, at, value) : 0) : shareOfRange(state, at, isThere ? value : state[at + 1])
+        if (learns && isThere && !isTextOnly) addNumber(state, at, value)
+        if (isTextOnly) into[out++] = value
+        else
+          into[out++] = isScaled ? (isThere ? standardised(state, at, value) : 0) : shareOfRange(state, at, isThere ? value : state[at + 1])
         at += numberWords
         continue
       }

@@ -30,7 +30,9 @@ export interface StreamSite<O extends Options = Options, Input = object> extends
 export interface StreamLearner {
   /** Predicts each row of a block, and then learns from it. */
   process(block: StreamBlock): Task
-  /** Changes the predictions of a block after they were summed over the workers, for example to normalise them. */
+  /** With `predictedBy: 'turns'`: whether the next block needs the features of other workers' rows, too (default: false). */
+  readsAllRows?(): boolean
+  /** Changes the predictions of a block after those of all workers were combined, for example to normalise them. */
   finish?(block: StreamBlock): void
   /** The arrays that this worker needs to resume. Names that start with `stream:` are reserved. */
   state(): State
@@ -44,6 +46,11 @@ export interface StreamCode<O extends Options = Options, Input = object> {
   readonly tasks: readonly StreamTask[]
   /** The features of a block. With `scaled`, regression targets are standardised too. */
   readonly takes: StreamTakes
+  /**
+   * The workers that predict a row. By default, the predictions of `all` are summed. With `turns`, row i of the stream belongs to rank
+   * i mod p, and the other workers do not get its `scaled` features.
+   */
+  readonly predictedBy?: 'all' | 'turns' | 'rank 0'
   /**
    * Creates the learner of a worker. It is called again if drift resets the model.
    * @param saved - This worker's `state`, if the run is resumed

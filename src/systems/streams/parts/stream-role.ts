@@ -14,7 +14,12 @@ export function* runStream(id: string, code: StreamCode, site: Site<unknown, Str
   const categories = Array.from({ length: site.width }, (_, column) => site.categories[column] ?? 0)
   // An estimator that lists nominal columns must learn the same as its `partialFit`, which does not clip.
   const options = 'nominal' in site.input ? { ...site.options, clip: false } : site.options
-  const stream = new Prequential(code, { ...site, options }, live ?? { task: taskOfDataset(id, code, site), categories })
+  const stream = new Prequential(
+    code,
+    { ...site, options },
+    live ?? { task: taskOfDataset(id, code, site), categories },
+    live !== undefined,
+  )
   if (live) yield* followDriver(stream, site)
   else yield* passOverDataset(stream, site)
   return { state: yield* stream.model() }
@@ -31,7 +36,7 @@ function* passOverDataset(stream: Prequential, site: Site<unknown, StreamOptions
   const { width, classes } = site
   const { blockRows } = site.options
   const capacity = blockRows * Math.ceil(readValues / (blockRows * width))
-  const raw = { rows: 0, features: new Float64Array(capacity * width), targets: new Float64Array(capacity) }
+  const rawTargets = new Float64Array(capacity)
   for (let step = site.firstStep; step < site.maxSteps && stream.rows < site.rows; step++) {
     const blocks = Math.ceil((site.rows - stream.rows) / blockRows / (site.maxSteps - step))
     const end = Math.min(site.rows, stream.rows + blocks * blockRows)
@@ -40,11 +45,9 @@ function* passOverDataset(stream: Prequential, site: Site<unknown, StreamOptions
         stream.rows,
         Math.min(capacity, end - stream.rows),
       )
-      raw.rows = rows
-      for (let at = 0; at < features.length; at++) raw.features[at] = features[at] * scale + shift
       for (let row = 0; row < rows; row++)
-        raw.targets[row] = targetWidth !== 1 || (classes > 0 && targets[row] < 0) ? Number.NaN : targets[row]
-      yield* stream.process(raw)
+        rawTargets[row] = targetWidth !== 1 || (classes > 0 && targets[row] < 0) ? Number.NaN : targets[row]
+      yield* stream.process({ rows, features, targets: rawTargets, scale, shift })
     }
     if (!(yield* endStep(stream, site, () => stream.state()))) return
   }
