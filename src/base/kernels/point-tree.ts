@@ -7,7 +7,7 @@ import { addressesOf, exportsOn } from './kernel-memory.ts'
 export const leafPoints = 32
 
 /** The number of values in the box of a node. */
-const boxLength = (width: number): number => 4 * Math.ceil(width / 2)
+export const boxLength = (width: number): number => 4 * Math.ceil(width / 2)
 
 /** From this many columns on, Euclidean distances are filtered by codes. */
 const codedFrom = 8

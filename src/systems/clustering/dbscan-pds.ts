@@ -1,14 +1,15 @@
 import { blockRange } from '../../base/block-range.ts'
 import { layOutTree, leafPoints, plantForest, treeSearches } from '../../base/kernels/point-tree.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
-import type { F64, I32, U8 } from '../../base/memory/dtype.ts'
-import type { Site, Task } from '../../engine/roles/role.ts'
+import type { F64, I32 } from '../../base/memory/dtype.ts'
+import type { Site } from '../../engine/roles/role.ts'
 import { buildTree, fillLeaves, orderPoints, resetWitnesses } from './parts/build-tree.ts'
 import { metricNames, pointsOf, widthOfPoints, withoutRoot } from './parts/points.ts'
+import { fillBorder, gatherBoxes, gatherPoints } from './parts/tree-regions.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { clusteringSystem } from './parts/clustering-system.ts'
 
-/** Each worker gets this many blocks of leaves. More blocks balance the work better, but have more neighbours on other workers. */
+/** Without regions, each worker gets this many blocks of leaves. More blocks balance the work better, but have more neighbours on other workers. */
 const blocksPerWorker = 8
 
 type Ask = (leaf: number, bits: number, firstOfBlock: number) => void
@@ -16,7 +17,8 @@ type Ask = (leaf: number, bits: number, firstOfBlock: number) => void
 /**
  * Use this system to find clusters of any shape, and the noise between them, without knowing their number.
  *
- *   tree      split the rows at medians                        each worker for its subtrees; one all-reduce of the order
+ *   tree      split the rows at medians                        each worker for its subtrees; one all-gather of the order
+ *   region    copy the own leaves, and those within eps        one all-gather of the boxes
  *   core      x has at least minSamples rows within eps        each worker for its rows; one all-reduce of a bit per row
  *   cluster   unite core rows within eps of each other         each worker in its own union-find forest; the forests are merged
  *   border    the first cluster with a core row within eps     each worker for its rows; the other rows are noise
@@ -37,10 +39,11 @@ export const dbscanPds = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the fraction of the rows that are in a cluster',
-  bytesPerStep: 'about 12·n·2(p−1)/p for the tree and the forests, and 8·(p−1) for each border row of a worker, once',
+  bytesPerStep: 'about (8 + d)·n·(p−1)/p for the tree and the forests, or 12·n·(p−1)/p without regions, and 8 for each border row, once',
   workloads: ['dbscan/blobs'],
   deviations: [
-    'Every worker stores all rows, and the forests are merged in two exchanges.',
+    'Every process stores all rows, so the workers exchange row numbers and boxes instead of rows. The forests are merged in two exchanges.',
+    'Each worker has one region of the space only if there are more than two workers and fewer than eight columns. Otherwise, and on threads, they take turns on the whole tree.',
     'A border row joins the cluster with the lowest number, as in sequential DBSCAN, instead of the first one that reaches it.',
     'Searches skip the parts of the tree that are already in the same cluster, so a large `eps` costs no memory and little time.',
   ],
@@ -76,24 +79,33 @@ export const dbscanPds = defineRoleSystem({
       const points = pointsOf(data, distance, power, eps < 1 ? (row) => 2 * (row + 1) : undefined)
       const { width } = points
       const ownLeaves = blockRange(members.length, worldSize, rank)
+      const limit = withoutRoot(eps, distance, points.power)
+      // In many columns, most leaves border on every region. Threads share one tree, and two workers gain more from a good balance.
+      const hasRegions = !inPlace && worldSize > 2 && tree.codes.length === 0
       orderPoints(points, ownTree, ownLeaves)
-      yield* site.sum(order)
-      fillLeaves(points, tree, inPlace && ownLeaves)
+      yield* gatherPoints(site, order)
+      fillLeaves(points, tree, inPlace || hasRegions ? ownLeaves : undefined)
       inPlace?.meet(0, 0)
+      if (hasRegions) yield* gatherBoxes(site, tree, width)
       buildTree(points, tree)
+      if (hasRegions) fillBorder(points, tree, ownLeaves, limit)
       const weights = data.weight && site.memory.weights
       if (weights) for (let at = 0; at < rows; at++) weights[at] = data.weight![order[at]]
-      const search = treeSearches(tree, width, points.power, withoutRoot(eps, distance, points.power))
+      const search = treeSearches(tree, width, points.power, limit)
       const { answers } = search
 
       /** Calls `ask` for this worker's leaves that have a bit in `asking`. Threads take the next free block, by the counter of the pass. */
       const eachLeaf = (pass: number, asking: Int32Array, ask: Ask): void => {
+        const askBlock = (first: number, end: number): void => {
+          for (let leaf = first; leaf < end; leaf++) if (asking[leaf] !== 0) ask(leaf, asking[leaf], first)
+        }
+        if (hasRegions) return askBlock(ownLeaves.start, ownLeaves.end)
         for (let turn = 0, blocks = worldSize === 1 ? 1 : blocksPerWorker * worldSize; ; turn++) {
           // Later leaves have more leaves to join, so they come first, and every second turn reverses the order of the workers.
           const next = inPlace ? Atomics.add(taken, pass, 1) : turn * worldSize + (turn % 2 === 0 ? rank : worldSize - 1 - rank)
           if (next >= blocks) return
           const [first, end] = [blocks - 1 - next, blocks - next].map((block) => Math.floor((block * asking.length) / blocks))
-          for (let leaf = first; leaf < end; leaf++) if (asking[leaf] !== 0) ask(leaf, asking[leaf], first)
+          askBlock(first, end)
         }
       }
 
@@ -113,7 +125,9 @@ export const dbscanPds = defineRoleSystem({
       const between: Ask = (leaf, bits, first) => search.join(leaf, bits, parents, 0, first)
       for (const [pass, join] of [within, between].slice(0, worldSize).entries()) {
         const own = forest.linksOf(() => eachLeaf(1 + pass, cores, join))
-        if (worldSize > 1) for (const links of yield* linksOfOthers(site, own)) forest.addLinks(links)
+        // The forests of regions do not overlap, so only the links across their borders must be added one by one.
+        if (hasRegions && join === within) yield* gatherPoints(site, parents)
+        else if (worldSize > 1) for (const links of (yield* site.gather(own)).toSpliced(rank, 1)) forest.addLinks(links)
       }
       const coreRows = forest.numberClusters(labels)
       const clusters = parents
@@ -146,16 +160,6 @@ export const dbscanPds = defineRoleSystem({
 /** On threads, rank 0's version of an array of `site.memory`. */
 function shared<A extends F64 | I32>({ rank, inPlace }: Site, own: A): A {
   return Reflect.construct(own.constructor, [own.buffer, own.byteOffset - rank * (inPlace?.stride ?? 0), own.length])
-}
-
-/** Exchanges links by a sum, which is faster than `site.gather` for long lists, and does not pad them to the longest one. */
-function* linksOfOthers({ rank, worldSize, sum }: Site, own: U8): Task<U8[]> {
-  const starts = new Float64Array(worldSize + 1).fill(own.length, rank + 1)
-  yield* sum(starts)
-  const all = new Uint8Array(starts[worldSize])
-  all.set(own, starts[rank])
-  yield* sum(new Int32Array(all.buffer))
-  return Array.from({ length: worldSize }, (_, each) => all.subarray(starts[each], starts[each + 1])).toSpliced(rank, 1)
 }
 
 function eachBit(bits: number, visit: (bit: number) => void): void {

@@ -6,6 +6,9 @@ import { TILE_BYTES } from './tiles'
 // The number of points whose variance chooses the column that splits a node.
 const SAMPLED = 32
 
+// From this many keys on, a sample chooses the pivot.
+const SAMPLED_FROM = 2048
+
 let isFloat32 = false
 
 @inline
@@ -53,10 +56,27 @@ export function copyKeys(rows: usize, d: usize, order: usize, column: usize, key
   for (; at < end; at++) store<f64>(keys + (at << 3), valueAt(rows, d, order, at, column))
 }
 
+// A pivot from a sample, as in Floyd and Rivest's selection. It lies a little nearer to the middle than `place`, so the shorter part remains.
+function sampledPivot(keys: usize, order: usize, low: i32, high: i32, place: i32, draw: u32): f64 {
+  const length = high - low + 1
+  const count = i32(2 * sqrt(f64(length)))
+  for (let i = 0; i < count; i++) {
+    draw = draw * 1664525 + 1013904223
+    const at = low + i + i32((u64(draw) * u64(length - i)) >> 32)
+    swap<u64>(keys, low + i, at)
+    swap<i32>(order, low + i, at)
+  }
+  const share = f64(place - low) / f64(length)
+  const chosen = low + i32(share * f64(count) + (0.5 - share) * sqrt(f64(count)))
+  selectKey(keys, order, low, low + count - 1, chosen)
+  return load<f64>(keys + (chosen << 3))
+}
+
 // Quickselect: reorders [low, high] of both arrays, so that no key before `place` is larger than a key from `place` on.
 function selectKey(keys: usize, order: usize, low: i32, high: i32, place: i32): void {
   for (let draw: u32 = 1; low < high; draw = draw * 1664525 + 1013904223) {
-    const pivot = load<f64>(keys + ((draw == 1 ? place : low + ((draw % ((high - low + 1) as u32)) as i32)) << 3))
+    const drawn = draw == 1 ? place : low + ((draw % ((high - low + 1) as u32)) as i32)
+    const pivot = high - low < SAMPLED_FROM ? load<f64>(keys + (drawn << 3)) : sampledPivot(keys, order, low, high, place, draw)
     let left = low
     // If no key is smaller than the pivot, a second pass splits off the equal ones.
     for (let takesEqual = 0; left == low; takesEqual = 1) {

@@ -6,7 +6,7 @@ import { copyPoint, type Points } from './points.ts'
 /** The points, if kernels can read them where they are. */
 const placed = ({ values }: Points, { tiles }: TreeMemory) => values instanceof Float32Array && values.buffer === tiles.buffer && values
 
-/** Finds `memory.order` for a range of leaves, and sets the rest to 0. The sum of all ranges does not depend on their number. */
+/** Finds `memory.order` for a range of leaves. The result does not depend on how the leaves are divided. */
 export function orderPoints(points: Points, memory: TreeMemory, { start, end } = { start: 0, end: memory.members.length }): void {
   const { count, width, values } = points
   const { tiles, order, spare, members } = memory
@@ -15,7 +15,6 @@ export function orderPoints(points: Points, memory: TreeMemory, { start, end } =
   else if (rows === tiles) tiles.set(values)
   inBlocks(count, wasm.fillIndexes, order.byteOffset)
   wasm.orderPoints(rows.byteOffset, rows.BYTES_PER_ELEMENT, count, width, order.byteOffset, spare.byteOffset, 0, members.length, start, end)
-  order.fill(0, 0, start * leafPoints).fill(0, end * leafPoints)
 }
 
 /** Fills the tiles and boxes of a range of ordered leaves. */
