@@ -1,4 +1,3 @@
-import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { concatenate } from '../../base/memory/concatenate.ts'
 import { joined } from '../../data/rows/row-numbers.ts'
 import { blockRange } from '../../base/block-range.ts'
@@ -6,11 +5,16 @@ import type { Nearest } from '../../base/kernels/neighbours.ts'
 import { highestClass } from '../shared/highest-class.ts'
 import { sharesOf, valuesOf } from './parts/answers.ts'
 import { layOutSearch, type SearchMemory, searchWithoutRoots, withRoots } from './parts/search.ts'
-import type { F64, I32, U8 } from '../../base/memory/dtype.ts'
+import type { F64, I32 } from '../../base/memory/dtype.ts'
 import { accuracyScore } from '../../data/metrics/classification.ts'
 import { r2Score } from '../../data/metrics/regression.ts'
+import { mergeAll, usesTree } from '../../engine/roles/rank-tree.ts'
+import { defineRecord } from '../../engine/roles/records.ts'
 import type { RoleShape } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
+
+const message = defineRecord('neighbours', { distances: 'float64[]', places: 'int32[]' })
+const nearestIn = (bytes: Uint8Array): Nearest => message.decode(bytes)
 
 const knnOptions = {
   neighbours: option.integer({ default: 5, min: 1, doc: 'k, number of neighbours' }),
@@ -29,7 +33,7 @@ const knnOptions = {
 function partOf({ rows, worldSize, options }: RoleShape<OptionValues<typeof knnOptions>>, rank: number) {
   const questions = options.questions === 0 ? rows : Math.min(options.questions, rows)
   const references = options.questions === 0 ? rows : rows - questions
-  const dividesRows = worldSize > 1 && questions * options.neighbours * worldSize < references
+  const dividesRows = worldSize > 1 && questions * options.neighbours * Math.min(worldSize, 4) < references
   const { start, end } = blockRange(dividesRows ? references : questions, worldSize, rank)
   if (dividesRows) return { dividesRows, firstReference: start, references: end, start: references, end: rows }
   return { dividesRows, references, start: rows - questions + start, end: rows - questions + end }
@@ -39,7 +43,7 @@ function partOf({ rows, worldSize, options }: RoleShape<OptionValues<typeof knnO
  * Use this system to find the exact nearest neighbours of many rows.
  *
  *   N(q) = the k rows x with the smallest |q − x|      each worker for its queries; if they are few, for its rows x
- *   gather                                             indexes and distances, once
+ *   gather, or merge along a tree                      indexes and distances, once
  */
 export const knnSearch = defineRoleSystem({
   id: 'knn-search',
@@ -47,7 +51,8 @@ export const knnSearch = defineRoleSystem({
   family: 'neighbours',
   module: import.meta.url,
   learns: 'neighbours',
-  summary: 'Every worker stores all rows and finds the neighbours for some of the queries.',
+  summary:
+    'Each worker searches for some of the queries, or among some of the rows. A process reads the rows in blocks, and does not store them.',
   reference: {
     authors: 'Cover, Hart',
     title: 'Nearest neighbor pattern classification',
@@ -58,12 +63,13 @@ export const knnSearch = defineRoleSystem({
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the predictions of the neighbours: accuracy for classes, R² for values',
-  bytesPerStep: 'q·k·12·(p−1)/p for q queries, once; p times as much if q·k·p is below the number of rows',
+  bytesPerStep: 'q·k·12·(p−1)/p for q queries, once; twice as much if the workers divide the rows',
   faultOutcome: 2,
   workloads: ['knn/mnist', 'knn/waveform'],
   deviations: ['The search is exhaustive. Products in 16 bits rule out most pairs, so few exact distances are needed.'],
   tuning: 'There is nothing to tune. The time grows with rows × queries × columns. Columns that are mostly 0 cost little.',
-  rows: 'all',
+  rows: 'splits',
+  sendsMessages: usesTree,
   replicated: true,
   options: knnOptions,
   metric: { name: 'score', better: 'higher' },
@@ -74,17 +80,18 @@ export const knnSearch = defineRoleSystem({
   roles: {
     *site(site) {
       if (site.firstStep > 0) return { state: site.resumed! }
-      const { data, memory, options, classes, rows } = site
+      const { data, memory, options, classes, rows, readSplit } = site
       const { neighbours: k, power } = options
       const part = partOf(site, site.rank)
-      const own = searchWithoutRoots(data, { ...part, k, power }, memory)
-      const all = (yield* site.gather(concatenate(Uint8Array, [bytesOf(own.distances), bytesOf(own.places)]))).map(nearestIn)
-      const { places, distances } = withRoots(part.dividesRows ? all.reduce((a, b) => merged(a, b, k)) : appended(all), power)
+      const own = message.encode(searchWithoutRoots(readSplit, { ...part, k, power }, memory))
+      const merge = (parts: readonly Uint8Array[]): Uint8Array => message.encode(parts.map(nearestIn).reduce((a, b) => merged(a, b, k)))
+      const all = part.dividesRows ? [yield* mergeAll(site, own, merge)] : yield* site.gather(own)
+      const { places, distances } = withRoots(appended(all.map(nearestIn)), power)
       const shape = [places.length / k, k]
       const state = { neighbours: { shape, values: places as I32 }, distances: { shape, values: distances as F64 } }
-      const truth = data.targetWidth === 1 ? data.targets.subarray(rows - places.length / k) : undefined
+      const targets = data.targetWidth === 1 && site.rank === 0 ? readSplit({ start: 0, end: rows }, 'targets').targets : undefined
       site.endIf(true)
-      yield* site.step(truth ? scoreOf({ places, distances }, k, classes, data.targets, truth) : 0, state)
+      yield* site.step(targets ? scoreOf({ places, distances }, k, classes, targets, targets.subarray(rows - shape[0])) : 0, state)
       return { state }
     },
   },
@@ -110,10 +117,4 @@ function merged(a: Nearest, b: Nearest, k: number): Nearest {
 function scoreOf(nearest: Nearest, k: number, classes: number, targets: ArrayLike<number>, truth: ArrayLike<number>): number {
   if (classes === 0) return r2Score(truth, valuesOf(nearest, k, 'uniform', targets))
   return accuracyScore(truth, highestClass(sharesOf(nearest, k, classes, 'uniform', targets), classes))
-}
-
-/** Reads the distances, which are followed by the indexes. */
-function nearestIn({ buffer, length }: U8): Nearest {
-  const count = length / 12
-  return { distances: new Float64Array(buffer, 0, count), places: new Int32Array(buffer, 8 * count, count) }
 }

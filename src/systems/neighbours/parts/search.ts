@@ -5,7 +5,9 @@ import type { F32, F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
-import { setOrigin } from '../../shared/moments/origin.ts'
+import { cutRange } from '../../../data/disk/lazy-tensor.ts'
+import type { RowNumbers } from '../../../data/rows/row-numbers.ts'
+import { looks, setOrigin } from '../../shared/moments/origin.ts'
 import { nearRows } from '../../shared/near-rows.ts'
 
 /** The arrays that a search needs besides its rows. */
@@ -40,13 +42,19 @@ export interface Search {
 
 type Rows = Pick<PlacedRows, 'features' | 'scale' | 'sparse'>
 
+/** Rows in memory, or a function that reads some of them and counts them from 0. */
+type Source = Rows | ((numbers: RowNumbers) => Rows)
+
+/** The number of values that a search reads at once. */
+const readValues = 2 ** 19
+
 /** The k nearest rows of every query, nearest first and without the query itself. `places` is `[queries, k]`, padded with −1. */
 export function search(data: Rows, what: Search, memory: SearchMemory): Nearest {
   return withRoots(searchWithoutRoots(data, what, memory), what.power)
 }
 
 /** Like {@link search}, but a distance is Σ|x − y|^p. */
-export function searchWithoutRoots(data: Rows, what: Search, memory: SearchMemory): Nearest {
+export function searchWithoutRoots(data: Source, what: Search, memory: SearchMemory): Nearest {
   const { firstReference = 0, references, start, end, asked = data, k, power } = what
   const { mean, block, records, table } = memory
   const d = mean.length
@@ -56,21 +64,41 @@ export function searchWithoutRoots(data: Rows, what: Search, memory: SearchMemor
   const nearest = { distances, places }
   if (count === 0) return nearest
   // Subtracting an origin does not change distances, and makes timestamps fit into float32.
-  const origin = new Float64Array(d)
-  setOrigin(data, d, { start: 0, end: references }, origin)
-  const values = nearRows(asked, { start, end }, origin, memory.questions)
+  const origin = originOf(data, d, references)
+  const values = memory.questions.subarray(0, count * d)
+  for (const { rows, range, first } of blocksOf(asked, start, end, d)) nearRows(rows, range, origin, values.subarray((first - start) * d))
   // Separate queries are numbered after all references, so that none is mistaken for a reference.
   const own = asked === data ? start : references
   const apart = memory.apart.subarray(0, count)
   kernelsFor(Segment.of(block) as Segment).survey(values, 0, count, d, records)
-  const size = tableRows(d)
-  for (let first = firstReference; first < references; first += size) {
-    const rows = nearRows(data, { start: first, end: Math.min(references, first + size) }, origin, block)
+  for (const { rows: stored, range, first } of blocksOf(data, firstReference, references, d)) {
+    const rows = nearRows(stored, range, origin, block)
     // Any point near the rows will do.
     if (first === firstReference) meanOf(rows, mean, values, apart)
     askRows(rows, first, { values, first: own, records, apart, mean, power }, nearest, table)
   }
   return nearest
+}
+
+function originOf(source: Source, d: number, references: number): Float64Array {
+  const origin = new Float64Array(d)
+  const count = Math.min(looks, references)
+  if (typeof source !== 'function') setOrigin(source, d, { start: 0, end: references }, origin)
+  else if (count > 0) {
+    const sample = Int32Array.from({ length: count }, (_, i) => Math.floor((i * references) / count))
+    setOrigin(source(sample), d, { start: 0, end: count }, origin)
+  }
+  return origin
+}
+
+/** Cuts the rows `[start, end)` into blocks for the kernel. A block starts with row `first`, and is the `range` of `rows`. */
+function* blocksOf(source: Source, start: number, end: number, d: number) {
+  const size = tableRows(d)
+  for (const read of cutRange({ start, end }, size * Math.ceil(readValues / (size * d)))) {
+    const [rows, offset] = typeof source === 'function' ? [source(read), read.start] : [source, 0]
+    for (const range of cutRange({ start: read.start - offset, end: read.end - offset }, size))
+      yield { rows, range, first: range.start + offset }
+  }
 }
 
 /** Takes the p-th root of each distance, in place. */
