@@ -180,7 +180,7 @@ async function rowsOfWorkers({ record: { config, ranks }, workload, options, dat
   if (job.kind !== 'train' || job.partition.kind !== 'shared')
     return { parts: numbersByRank(job.rows).map((numbers) => Int32Array.from(upTo(countOf(numbers)), numberAt(numbers))) }
   if (job.rows.visits?.kind === 'sequential') refuse('the rows form a sequence, so no part of them can be left out')
-  if (config.options['inPasses'] || job.program.store?.admission.kind === 'backup')
+  if (config.options['inPasses'] || job.program.store?.admission.kind === 'backup' || job.program.store?.turns?.anyPart)
     refuse('the record does not show which rows each worker saw (train with --partition contiguous)')
   return { parts: ranks.map(({ rank, steps }) => rowsSeen(job, { rank, worldSize: config.workers }, steps)), isShared: true }
 }

@@ -129,6 +129,7 @@ export function frameRows(
   rank: number,
 ): number {
   if (rows.owners) return siteBatchSize(rows, globalBatchSize, rank)
+  if (program.store?.turns?.anyPart) return rankBatchSize(globalBatchSize, worldSize, 0)
   const sizes = batchParts(program, rank, worldSize).map(([part, of]) => rankBatchSize(globalBatchSize, of, part))
   return sizes.length === 0 ? rankBatchSize(globalBatchSize, worldSize, rank) : Math.max(...sizes)
 }

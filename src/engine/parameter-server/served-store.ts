@@ -11,13 +11,14 @@ import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
 import type { StoreSpec } from '../program/program.ts'
 import type { StoreClient, StoreState } from './store.ts'
-import { type Message, message, messageHead as head, ownerCount, pushesAsk, tailAt, wordLength } from './store-messages.ts'
+import { type Message, message, messageHead as head, ownerCount, pushesAsk, tailAt, turnAt, wordLength } from './store-messages.ts'
 import { makeStoreSlots, storeRule } from './store-rule.ts'
+import { TurnBook, turnBookMemory, turnLength, turnWord } from './turn-book.ts'
 
 /** Pushes and control messages (`word`) have separate tags. To keep their order, a control message states how many pushes preceded it. */
 export const tags = { push: 1, reply: 2, snapshot: 3, word: 4, clocks: 5 } as const
 /** The first integer of a push or a control message. */
-export const kinds = { push: 1, pull: 2, retire: 3, snapshot: 4, close: 5 } as const
+export const kinds = { push: 1, pull: 2, retire: 3, snapshot: 4, close: 5, turn: 6 } as const
 
 /** One rank's shard and its message buffers. */
 export interface ShardMemory extends Replica {
@@ -33,6 +34,8 @@ export interface ShardMemory extends Replica {
   readonly fromServer: readonly Message[]
   /** The parameters, followed by the optimiser state. */
   readonly snapshot: F32
+  /** Only rank 0 has it. */
+  readonly turns: I32 | undefined
 }
 
 /** The range of the flat parameters that a server holds. */
@@ -65,6 +68,7 @@ export function shardMemory(job: TrainJob, rank: number, worldSize: number, allo
     word: message(allocate('float32', wordLength, 'word to servers')),
     fromServer: messages(servers, sizeOf, 'reply of server'),
     snapshot: allocate('float32', length * (1 + slots.length), 'shard snapshot'),
+    turns: rank === 0 ? turnBookMemory(job, worldSize, allocate) : undefined,
   }
 }
 
@@ -74,6 +78,7 @@ export class ServedStore implements StoreClient {
   readonly #rank: RankEnvironment
   readonly #memory: ShardMemory
   readonly #mailbox: Communicator
+  readonly #servers: readonly number[]
   readonly #isElastic: boolean
   readonly #pushesAsk: boolean
   #pushes = 0
@@ -85,6 +90,7 @@ export class ServedStore implements StoreClient {
     this.#rank = rank
     this.#memory = memory
     this.#mailbox = rank.mailbox as Communicator
+    this.#servers = [...memory.toServer.keys()]
     this.#isElastic = storeRule(job).kind === 'elastic'
     this.#pushesAsk = pushesAsk(job.program)
   }
@@ -95,6 +101,7 @@ export class ServedStore implements StoreClient {
     this.#memory.parameters.set(parameters.subarray(start, end).subarray(0, length))
     for (const [index, slot] of slots.entries()) this.#memory.slots[index]?.set(slot.subarray(start, end).subarray(0, length))
     this.#memory.clocks.set(clocks)
+    if (this.#memory.turns) new TurnBook(this.#job, this.#rank.worldSize, this.#memory.turns).open(clocks[0] as number)
   }
 
   *push(pushed: F32, clock: number): RankTask {
@@ -113,6 +120,16 @@ export class ServedStore implements StoreClient {
     const { values, head: words } = this.#memory.fromServer[0] as Message
     into.set(values.subarray(tailAt, tailAt + tailLength), this.#job.layout.length)
     return words[1] as number
+  }
+
+  *nextTurn(into: Int32Array, clock: number): RankTask {
+    const { head: words } = this.#memory.fromServer[0] as Message
+    if (words[turnAt + turnWord.start] !== clock) {
+      const reply = this.#mailbox.start({ kind: 'recv', into: words, from: 0, tag: tags.reply }, { phase: 'ask' })
+      yield* this.#say(kinds.turn, clock, 'ask', [0])
+      yield reply
+    }
+    for (let i = 0; i < turnLength; i++) into[i] = words[turnAt + i] as number
   }
 
   *retire(): RankTask {
@@ -148,16 +165,29 @@ export class ServedStore implements StoreClient {
     return shardOf(this.#job, server, this.#rank.worldSize)
   }
 
-  #expectReplies(): void {
-    this.#replies = this.#memory.fromServer.map(({ values }, from) =>
-      this.#mailbox.start({ kind: 'recv', into: values, from, tag: tags.reply }, { phase: 'pull' }),
+  #expectReplies(servers = this.#servers): void {
+    this.#replies = servers.map((from) =>
+      this.#mailbox.start({ kind: 'recv', into: this.#memory.fromServer[from]!.values, from, tag: tags.reply }, { phase: 'pull' }),
     )
   }
 
   *#readReplies(into: F32): RankTask {
     for (const reply of this.#replies.splice(0)) yield reply
+    if (this.#servers.length > 1 && this.#job.program.store?.admission.kind === 'backup') yield* this.#alignShards()
     for (const [server, { values }] of this.#memory.fromServer.entries()) into.set(values.subarray(head), this.#shard(server).start)
     this.lead = this.#memory.fromServer[0]?.head[0] ?? 0
+  }
+
+  /** A late worker may find the shards at different steps. It reads the older ones again, because its gradient would otherwise be stale. */
+  *#alignShards(): RankTask {
+    const clockOf = (server: number): number => this.#memory.fromServer[server]!.head[1]!
+    while (this.#servers.some((server) => clockOf(server) !== clockOf(0))) {
+      const newest = Math.max(...this.#servers.map(clockOf))
+      const older = this.#servers.filter((server) => clockOf(server) < newest)
+      this.#expectReplies(older)
+      yield* this.#say(kinds.pull, newest, 'ask', older)
+      for (const reply of this.#replies.splice(0)) yield reply
+    }
   }
 
   *#sendPush(kind: number, clock: number, pushed?: F32): RankTask {
@@ -176,11 +206,11 @@ export class ServedStore implements StoreClient {
     this.#pushes++
   }
 
-  /** Sends a control message to every server. */
-  *#say(kind: number, clock: number, phase: string): RankTask {
-    const { word, toServer } = this.#memory
+  /** Sends a control message, by default to every server. */
+  *#say(kind: number, clock: number, phase: string, servers = this.#servers): RankTask {
+    const { word } = this.#memory
     word.head.set([kind, clock, this.#pushes])
-    const sent = toServer.map((_, to) => this.#mailbox.start({ kind: 'send', data: word.values, to, tag: tags.word }, { phase }))
+    const sent = servers.map((to) => this.#mailbox.start({ kind: 'send', data: word.values, to, tag: tags.word }, { phase }))
     for (const request of sent) yield request
   }
 }

@@ -2,8 +2,8 @@
  * The messages of a parameter server. `ServedStore` sends them between processes, and `PassiveStore` counts them as if it did.
  *
  *   worker → server   push    [kind, clock, …16 words | tail | the pushed values of the shard]
- *   worker → server   word    [kind, clock, pushes before it, …]       a control message: pull, retire, snapshot or close
- *   server → worker   reply   [lead, clock, …16 words | tail | parameters of the shard]
+ *   worker → server   word    [kind, clock, pushes before it, …]       a control message: pull, turn, retire, snapshot or close
+ *   server → worker   reply   [lead, clock, turn, …16 words | tail | parameters of the shard]       only server 0 assigns turns
  *
  * The first 16 words are integers, and the others are floats.
  */
@@ -16,6 +16,8 @@ import type { Instruction, Program } from '../program/program.ts'
 export const messageHead = 16 + tailLength
 /** Where the tail begins. */
 export const tailAt = 16
+/** Where the turn begins in a reply. */
+export const turnAt = 2
 /** The length of a control message, in 32-bit words. */
 export const wordLength = 4
 

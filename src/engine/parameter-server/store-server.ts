@@ -7,8 +7,9 @@ import { type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
 import { isAsynchronous, type StoreSpec } from '../program/program.ts'
 import { kinds, serverCount, type ShardMemory, shardOf, tags } from './served-store.ts'
 import { retired } from './store.ts'
-import { type Message, messageHead as head, pushesAsk, tailAt } from './store-messages.ts'
+import { type Message, messageHead as head, pushesAsk, tailAt, turnAt } from './store-messages.ts'
 import { pushesPerStep, type RateAt, storeRule, storeUpdate, sumPushes } from './store-rule.ts'
+import { TurnBook } from './turn-book.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /**
@@ -44,13 +45,14 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   /** The number of updates so far. It is -1 until the first push. */
   let applied = -1
   const tailSum = new Float32Array(tailLength)
+  const book = memory.turns && new TurnBook(job, worldSize, memory.turns)
   let open = 2 * worldSize
 
   while (open > 0) {
     let [pusher, speaker] = [-1, -1]
     yield rank.until('requests of workers', () => {
       pusher = pushes.findIndex((request) => request?.test() === true)
-      if (pusher < 0) speaker = words.findIndex((request, worker) => request?.test() === true && isTurn(worker))
+      if (pusher < 0) speaker = words.findIndex((request, worker) => request?.test() === true && isInOrder(worker))
       return pusher >= 0 || speaker >= 0 || (waiting.size > 0 && isReleased())
     })
     if (pusher >= 0) takePush(pusher)
@@ -68,7 +70,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   }
 
   /** A control message is handled only after the pushes that were sent before it. */
-  function isTurn(worker: number): boolean {
+  function isInOrder(worker: number): boolean {
     return memory.words[worker]?.head[2] === taken[worker]
   }
 
@@ -109,8 +111,16 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     if (kind === kinds.close) return void open--
     if (kind === kinds.pull) waiting.set(worker, clock)
     else if (kind === kinds.retire) memory.clocks[worker] = retired
+    else if (kind === kinds.turn) yield* sendTurn(worker, clock)
     else yield* snapshot(worker)
     words[worker] = nextWord(worker)
+  }
+
+  function* sendTurn(worker: number, clock: number): RankTask {
+    const { head: data } = memory.outbox[worker] as Message
+    if (replies[worker]) yield replies[worker]
+    data.set(book!.turnAt(worker, clock), turnAt)
+    replies[worker] = mailbox.start({ kind: 'send', data, to: worker, tag: tags.reply }, { phase: 'ask' })
   }
 
   function* snapshot(worker: number): RankTask {
@@ -134,6 +144,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
       if (replies[worker]) yield replies[worker]
       reply.head[0] = Math.max(0, clock - slowest)
       reply.head[1] = isSum ? applied : clock
+      if (book) reply.head.set(book.turnAt(worker, clock), turnAt)
       if (isSum) reply.values.set(tailSum, tailAt)
       reply.values.set(isSpring ? (memory.inbox[worker] as Message).values.subarray(head) : memory.parameters, head)
       replies[worker] = mailbox.start({ kind: 'send', data: reply.values, to: worker, tag: tags.reply }, { phase: 'pull' })

@@ -12,8 +12,9 @@ import type { Replica } from '../buffers/buffers.ts'
 import { exchangedPart, type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
 import type { TrainJob } from '../job/job.ts'
 import { isAsynchronous, type StoreRule, type StoreSpec } from '../program/program.ts'
-import { messageBytes, ownerCount, pushesAsk, wordLength } from './store-messages.ts'
+import { messageBytes, ownerCount, pushesAsk, tailAt, wordLength } from './store-messages.ts'
 import { makeStoreSlots, pushesPerStep, type RateAt, storeRule, storeUpdate, sumPushes } from './store-rule.ts'
+import { TurnBook, turnBookMemory } from './turn-book.ts'
 
 /** A rank's interface to the parameter server. `clock` counts the pushes of the rank, from 1. */
 export interface StoreClient {
@@ -26,6 +27,8 @@ export interface StoreClient {
    * @returns the rank's new clock, which is higher if the others took steps without it
    */
   pull(into: F32, clock: number): RankTask<number>
+  /** Reads the turn that begins at `clock`. It needs no message of its own if the server has just replied. */
+  nextTurn(into: Int32Array, clock: number): RankTask
   /** Declares that this rank will push no more. */
   retire(): RankTask
   /** Sets the initial state, from the initial parameters or from a checkpoint. Every rank calls it before a barrier. */
@@ -43,7 +46,7 @@ export interface StoreState extends Replica {
   readonly clocks: I32
 }
 
-/** Indices in the control block: the number of applied updates, and then one lock per shard. */
+/** Indices in the control block: the number of applied updates, one lock per shard, and the lock of the turns. */
 const appliedWord = 0
 const firstLock = 1
 /** The states of a lock. A rank that releases a contended lock wakes the others. */
@@ -61,6 +64,7 @@ export interface PassiveStoreMemory {
   readonly sum: F32
   /** `[applied, lock of shard 0, …]` */
   readonly control: I32
+  readonly turns: I32 | undefined
 }
 
 /** Allocates in the shared region, so every rank gets the same memory. */
@@ -75,7 +79,8 @@ export function passiveStoreMemory(allocate: RankEnvironment['shared'], job: Tra
     },
     gradients: Array.from({ length: worldSize }, (_, rank) => allocate('float32', length, `gradient of rank ${rank}`)),
     sum: allocate('float32', length, 'store sum'),
-    control: allocate('int32', firstLock + (program.store as StoreSpec).shards, 'store control'),
+    control: allocate('int32', firstLock + (program.store as StoreSpec).shards + 1, 'store control'),
+    turns: turnBookMemory(job, worldSize, allocate),
   }
 }
 
@@ -103,6 +108,9 @@ export class PassiveStore implements StoreClient {
   readonly #needed: number
   /** Whether the last push already requested the parameters for the next pull. */
   #asked = false
+  readonly #book: TurnBook | undefined
+  /** The clock of the last reply. */
+  #repliedAt = -1
   lead = 0
 
   constructor(rank: RankEnvironment, memory: PassiveStoreMemory, job: TrainJob, kernels: Kernels, rateAt: RateAt) {
@@ -121,13 +129,14 @@ export class PassiveStore implements StoreClient {
     this.#words = bytes.map((_, owner) => ({ from: own, to: owner, bytes: Float32Array.BYTES_PER_ELEMENT * wordLength }))
     this.#replies = bytes.map((size, owner) => ({ from: owner, to: own, bytes: size }))
     this.#pushesAsk = pushesAsk(job.program)
+    this.#book = memory.turns && new TurnBook(job, rank.worldSize, memory.turns)
     this.#isSum = !isAsynchronous(job.program)
     this.#needed = pushesPerStep(this.#spec, rank.worldSize)
   }
 
   *push(pushed: F32, clock: number): RankTask {
     const { rank } = this.#rank
-    yield this.#rank.transfer(this.#pushes, 'push')
+    yield* this.#carry(this.#pushes, 'push')
     this.#asked = this.#pushesAsk
     if (this.#isSum) {
       const own = this.#memory.gradients[rank] as F32
@@ -147,12 +156,13 @@ export class PassiveStore implements StoreClient {
     if (this.#rule.kind !== 'elastic') return
     // With the `elastic` rule, the server replies with the updated array.
     this.lead = Math.max(0, clock - this.#slowest())
-    yield this.#rank.transfer(this.#replies, 'pull')
+    this.#repliedAt = clock
+    yield* this.#carry(this.#replies, 'pull')
   }
 
   *pull(into: F32, clock: number): RankTask<number> {
     const { admission } = this.#spec
-    if (!this.#asked) yield this.#rank.transfer(this.#words, 'ask')
+    if (!this.#asked) yield* this.#carry(this.#words, 'ask')
     this.#asked = false
     yield this.#rank.until(`pull at clock ${clock}`, () => {
       if (this.#isSum) return Atomics.load(this.#control, appliedWord) >= clock
@@ -176,8 +186,18 @@ export class PassiveStore implements StoreClient {
         yield* this.#locked(shard, () => this.#kernels.copy(parameters.subarray(start, end), into.subarray(start, end)))
       }
     }
-    yield this.#rank.transfer(this.#replies, 'pull')
+    yield* this.#carry(this.#replies, 'pull')
+    this.#repliedAt = clock
     return reached
+  }
+
+  *nextTurn(into: Int32Array, clock: number): RankTask {
+    const { rank } = this.#rank
+    if (this.#repliedAt !== clock) {
+      yield* this.#carry(this.#words.slice(0, 1), 'ask')
+      yield* this.#carry([{ from: 0, to: rank, bytes: Int32Array.BYTES_PER_ELEMENT * tailAt }], 'ask')
+    }
+    yield* this.#locked(this.#spec.shards, () => into.set(this.#book!.turnAt(rank, clock)))
   }
 
   *retire(): RankTask {
@@ -188,6 +208,7 @@ export class PassiveStore implements StoreClient {
   adopt({ parameters, slots, clocks }: StoreState): void {
     const { state } = this.#memory
     if (this.#rank.rank !== 0) return
+    this.#book?.open(clocks[0] as number)
     for (const [each, clock] of clocks.entries()) Atomics.store(this.#clocks, each, clock)
     state.parameters.set(parameters.subarray(0, state.parameters.length))
     for (const [index, slot] of slots.entries()) state.slots[index]?.set(slot)
@@ -206,6 +227,12 @@ export class PassiveStore implements StoreClient {
         into.clocks.set(clocks)
       })
     }
+  }
+
+  *#carry(transfers: readonly Transfer[], phase: string): RankTask {
+    // On `virtual`, ranks with earlier clocks must go first. Otherwise a slow rank would reserve the links before its message exists.
+    if (this.#rank.isVirtual) yield this.#rank.transfer([], phase)
+    yield this.#rank.transfer(transfers, phase)
   }
 
   #slowest(): number {
@@ -237,8 +264,9 @@ export class PassiveStore implements StoreClient {
   /** Runs `critical` under the lock of a shard. It waits through the fabric, so the wait ends if the rank that holds the lock is lost. */
   *#locked(shard: number, critical: () => void): RankTask {
     const word = firstLock + shard
-    if (Atomics.compareExchange(this.#control, word, free, held) !== free)
-      yield this.#rank.until(`shard ${shard} of the store`, () => Atomics.exchange(this.#control, word, contended) === free)
+    // The lock is taken after the wait, because a slow rank may notice late that its wait has ended.
+    while (Atomics.compareExchange(this.#control, word, free, held) !== free)
+      yield this.#rank.until(`shard ${shard} of the store`, () => Atomics.compareExchange(this.#control, word, held, contended) === free)
     try {
       critical()
     } finally {

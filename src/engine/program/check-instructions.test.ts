@@ -73,6 +73,6 @@ describe('checkInstructions', () => {
     expect(lineOf({ ...step(), drain: undefined })).toContain('at drain — expected an array of instructions, got undefined')
     expect(lineOf({ ...step(), divisor: 'globl' })).toContain("got 'globl' (did you mean global?)")
     expect(lineOf({ ...step(), store: { shards: 2, admission: { kind: 'ssp' } } })).toContain('at store — expected { shards, admission }')
-    expect(lineOf({ ...step(), store: { shards: 2, admission: { kind: 'backup', spare: 1 } } })).toContain('with backup one shard')
+    expect(lineOf({ ...step(), store: { shards: 2, admission: { kind: 'bsp' }, turns: { steps: 1 } } })).toContain('asp for turns')
   })
 })

@@ -42,7 +42,7 @@ const frame: Fields = {
   groups: optional(plain),
   splits: optional(plain),
   learns: optional(word('serial')),
-  store: optional(like('{ shards, admission }, with the rule elastic admission asp, with backup one shard', isStore)),
+  store: optional(like('{ shards, admission }, with admission asp for turns and for the rule elastic', isStore)),
   replicasDiffer: flag,
   divisor: word('global', 'local'),
 }
@@ -153,7 +153,8 @@ function isStore(value: unknown): boolean {
   const rule = value['rule']
   // The `elastic` rule changes the pushed array immediately, so a push cannot wait for other ranks.
   if (isPlain(rule) && rule['kind'] === 'elastic' && kind !== 'asp') return false
-  // With several shards, each might use the gradients of different ranks.
-  if (kind === 'backup') return isWhole(spare, 0) && value['shards'] === 1
+  const turns = value['turns']
+  if (turns !== undefined && !(kind === 'asp' && isPlain(turns) && isWhole(turns['steps'], 1))) return false
+  if (kind === 'backup') return isWhole(spare, 0)
   return kind === 'bsp' || kind === 'asp' || (kind === 'ssp' && isWhole(staleness, 0))
 }

@@ -13,7 +13,7 @@ import type { StepClock } from './step-clock.ts'
 export interface Machine {
   /** The number of completed steps. A resumed run starts above 0. */
   readonly step: number
-  /** How many of these steps the others took without this rank. */
+  /** How many of these steps the others took without this rank. It is negative if the rank took turns of others. */
   readonly skipped: number
   /** The ranks have agreed that this pass is the last. */
   readonly stopping: boolean
@@ -31,6 +31,7 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
   const { clock } = machine
   /** The number of batches or micro-batches that this rank has begun. */
   let begun = 0
+  const takesTurns = program.store?.turns !== undefined
   yield* run(program.setup)
   yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' })
   clock.start()
@@ -58,7 +59,8 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
         let n = (body === program.body ? machine.step : 0) - machine.skipped
         for (; n + machine.skipped < times && !machine.stopping; n += by) {
           const { skipped } = machine
-          yield* run(instruction.body, () => n + machine.skipped + 1)
+          // A rank that takes turns counts only its own steps, so that its pushes and pulls keep their periods.
+          yield* run(instruction.body, () => n + (takesTurns ? 0 : machine.skipped) + 1)
           // Steps that an inner loop skipped are already among the `by` steps of this pass.
           if (instruction.by !== undefined) n -= machine.skipped - skipped
         }

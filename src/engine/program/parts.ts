@@ -136,7 +136,9 @@ export function phasedProgram(context: BuildContext, options: TrainingOptions, .
   if (!ends.every((end, k) => end > (ends[k - 1] ?? 0)) || ends.at(-1) !== 1)
     throw new ConfigError(`phasedProgram: until — expected rising shares of the run that end with 1, got ${ends.join(', ') || 'no phase'}`)
   const evaluate: Instruction = { do: 'evaluate', of: options.evaluates }
-  const close: Instruction[] = [{ do: 'report' }, every(context.evaluateEvery, evaluate), { do: 'checkpoint' }]
+  // With turns, no rank sees every step, so `report` takes the snapshots.
+  const regularly = options.store?.turns ? [] : [every(context.evaluateEvery, evaluate)]
+  const close: Instruction[] = [{ do: 'report' }, ...regularly, { do: 'checkpoint' }]
   // A `repeat` of the body counts the steps of the whole run, so that a resumed run finds its phase.
   return wholeProgram(
     options,

@@ -47,8 +47,8 @@ export interface StoreSpec {
   readonly shards: number
   /**
    * When a pull completes. `bsp`: after all ranks have pushed for this step; the pushes are summed in rank order. `backup`: after all but
-   * `spare` ranks have pushed; later pushes are dropped, and their ranks skip ahead. It needs a single shard. `ssp`: when this rank is at
-   * most `staleness` steps ahead of the slowest. `asp`: immediately.
+   * `spare` ranks have pushed; later pushes are dropped, and their ranks skip ahead. Each shard counts its own pushes. `ssp`: when this rank
+   * is at most `staleness` steps ahead of the slowest. `asp`: immediately.
    */
   readonly admission:
     | { readonly kind: 'bsp' }
@@ -57,6 +57,11 @@ export interface StoreSpec {
     | { readonly kind: 'asp' }
   /** How the server applies a push (default: the optimiser of the run). */
   readonly rule?: StoreRule
+  /**
+   * With `asp`, lets faster ranks take more steps (default: all take the same number). The server assigns `steps` steps at a time, so use the
+   * period of its replies. With `anyPart` and shared rows, it also assigns the part of the global batch. A step must not use collectives.
+   */
+  readonly turns?: { readonly steps: number; readonly anyPart: boolean }
 }
 
 /** An optimiser with its own learning rate, or the atomic elastic update d = rate·(pushed − store), store += d, pushed −= d. */

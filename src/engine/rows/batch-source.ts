@@ -75,7 +75,7 @@ export class BatchSource {
     const { rows, count, epoch, globalUnits } = this.#batches.at(Math.floor(step / batchesPerEpoch), step % batchesPerEpoch)
     for (let i = 0; i < batch.weight.length; i++) batch.weight[i] = i < count ? 1 : 0
     // Padding has no weight, so any row in memory will do.
-    for (let i = 0; i < rows.length; i++) batch.rows[i] = i < count || i === 0 ? this.#placeOf(rows[i]!, epoch) : batch.rows[0]!
+    for (let i = 0; i < batch.rows.length; i++) batch.rows[i] = i < count || i === 0 ? this.#placeOf(rows[i]!, epoch) : batch.rows[0]!
     gatherRows(this.#kernels, this.#source, batch)
     const units = unitsOf(this.#source, batch.rows, count)
     // Random draws for a row depend on its number, not on its position.

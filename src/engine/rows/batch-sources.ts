@@ -13,23 +13,30 @@ import { SiteBatches } from './site-batches.ts'
 
 type Rank = Pick<RankEnvironment, 'rank' | 'worldSize'>
 
-/** The sources of the batches that a rank reads, by `part/of`. */
+/** The sources of the batches that a rank reads. Those that the Program does not name are opened on first use. */
 export function batchSources(
   job: TrainJob,
   rank: Rank,
   data: PlacedRows,
   kernels: Kernels,
   augmentation?: Augmentation,
-): ReadonlyMap<string, BatchSource> {
+): (part: number, of: number) => BatchSource {
   const how = batchOptions(job, data.window !== undefined)
   const placeOf = placesOfRows(job, rank, data)
   let like: Batches | undefined
-  const sources = batchParts(job.program, rank.rank, rank.worldSize).map(([part, of]) => {
+  const sources: BatchSource[][] = []
+  function open(part: number, of: number): BatchSource {
     const batches = job.rows.owners ? new SiteBatches(job.rows, part, how) : new Batches({ ...how, worldSize: of, rank: part, like })
     like ??= batches
-    return [`${part}/${of}`, new BatchSource(kernels, data, batches, placeOf, augmentation)] as const
-  })
-  return new Map(sources)
+    return new BatchSource(kernels, data, batches, placeOf, augmentation)
+  }
+  function sourceOf(part: number, of: number): BatchSource {
+    sources[of] ??= []
+    sources[of][part] ??= open(part, of)
+    return sources[of][part]
+  }
+  for (const [part, of] of batchParts(job.program, rank.rank, rank.worldSize)) sourceOf(part, of)
+  return sourceOf
 }
 
 function batchOptions({ globalBatchSize, lastBatch, seed, rows: plan, partition }: TrainJob, inPasses: boolean) {

@@ -79,12 +79,7 @@ export class Evaluator {
     }
     if (declared) buffers.scored.set(declared)
     if (of === 'snapshot') {
-      if (rank.rank !== 0) return
-      const parameters = buffers.parameters.slice()
-      const { store } = this.#parts
-      // If the server has its own rule, a rank's replica drifts between pulls, so this copies the server's parameters.
-      if (store && job.program.store?.rule) yield* store.snapshot({ parameters, slots: [], clocks: new Int32Array(rank.worldSize) })
-      this.#snapshots.push({ moment, parameters })
+      if (rank.rank === 0) yield* this.takeSnapshot(moment)
       return
     }
     if (of === 'average') {
@@ -108,28 +103,45 @@ export class Evaluator {
     yield* this.#measure(shard.isWhole ? buffers.scored : parameters, test, 'test', moment)
   }
 
-  /** Scores the copies that `snapshot` made. Rank 0 broadcasts each one. */
-  *scoreSnapshots(): RankTask {
-    if (this.#parts.scored === undefined) return
-    const { buffers, rank } = this.#parts
-    // Ranks other than 0 do not know how many snapshots there are.
-    buffers.wishes[0] = this.#snapshots.length
-    yield rank.comm.start({ kind: 'broadcast', data: buffers.wishes, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' })
-    const count = buffers.wishes[0] as number
-    for (let n = 0; n < count; n++) {
-      const snapshot = this.#snapshots[n]
-      yield* this.#share(snapshot?.parameters)
-      yield* this.#score(buffers.scored, snapshot?.moment ?? { step: 0, epoch: 0, time: 0 })
-    }
-    this.#snapshots.length = 0
+  /** Copies the parameters for {@link scoreSnapshots}. No other rank waits for it. */
+  *takeSnapshot(moment: Moment): RankTask {
+    const { buffers, rank, job, store, scored } = this.#parts
+    if (scored === undefined) return
+    const parameters = buffers.parameters.slice()
+    // If the server has its own rule, a rank's replica drifts between pulls, so this copies the server's parameters.
+    if (store && job.program.store?.rule) yield* store.snapshot({ parameters, slots: [], clocks: new Int32Array(rank.worldSize) })
+    this.#snapshots.push({ moment, parameters })
   }
 
-  /** Broadcasts rank 0's `parameters` into `scored`. Every rank already has the frozen ones. */
-  *#share(parameters: Float32Array | undefined): RankTask {
+  /** Scores the snapshots of all ranks, in the order of their steps. */
+  *scoreSnapshots(): RankTask {
+    if (this.#parts.scored === undefined) return
     const { buffers, rank, job } = this.#parts
-    buffers.scored.set(rank.rank === 0 && parameters ? parameters : buffers.parameters)
+    const data = buffers.sums.subarray(0, 1)
+    let time = 0
+    for (;;) {
+      const [own] = this.#snapshots
+      data[0] = own ? own.moment.step * rank.worldSize + rank.rank : Number.MAX_VALUE
+      yield rank.comm.start({ kind: 'allReduce', data, op: 'min' }, { waitsAtOnce: true, phase: 'evaluate' })
+      if (data[0] === Number.MAX_VALUE) return
+      const step = Math.floor(data[0] / rank.worldSize)
+      const root = data[0] % rank.worldSize
+      if (root === rank.rank) this.#snapshots.shift()
+      data[0] = own?.moment.time ?? 0
+      yield rank.comm.start({ kind: 'broadcast', data, root }, { waitsAtOnce: true, phase: 'evaluate' })
+      // The train clocks of the ranks differ a little.
+      time = Math.max(time, data[0])
+      yield* this.#share(own?.parameters, root)
+      yield* this.#score(buffers.scored, { step, epoch: step / job.stepsPerEpoch, time })
+    }
+  }
+
+  /** Broadcasts the `parameters` of rank `root` into `scored`. Every rank already has the frozen ones. */
+  *#share(parameters: Float32Array | undefined, root = 0): RankTask {
+    const { buffers, rank, job } = this.#parts
+    buffers.scored.set(rank.rank === root && parameters ? parameters : buffers.parameters)
     const data = exchangedPart(job.layout, buffers.scored)
-    yield rank.comm.start({ kind: 'broadcast', data, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' })
+    yield rank.comm.start({ kind: 'broadcast', data, root }, { waitsAtOnce: true, phase: 'evaluate' })
   }
 
   /** @param parameters - The replica, `buffers.scored`, or this rank's shard */

@@ -1,5 +1,4 @@
 import type { Kernels } from '../../base/kernels/kernels.ts'
-import type { BatchSource } from '../rows/batch-source.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import type { FrameMemory } from '../program/frames.ts'
 import type { Batch } from '../program/instructions/batches.ts'
@@ -15,20 +14,26 @@ export class FrameRing {
   number = 0
   /** The current frame's fraction of the global batch, by loss weight. */
   share = 1
+  /** The part of the global batch that `batch` loads by default. */
+  part: number
+  /** The steps by which this rank's own rows are behind the run. */
+  lag = 0
 
   constructor(parts: TrainerParts, kernels: Kernels) {
     this.#parts = parts
     this.#kernels = kernels
+    this.part = parts.rank.rank
   }
 
   /** Loads the rows of a step into the oldest frame. */
-  begin({ part, of, ahead = 0 }: Batch, step: number): void {
+  begin({ part, of, ahead = 0 }: Batch, stepOfRun: number): void {
+    const step = stepOfRun - this.lag
     this.#last = this.at(-1)
-    const { carried, divisor, masks, dataKernels, sources, job, rank } = this.#parts
+    const { carried, divisor, masks, dataKernels, sourceOf, job, rank } = this.#parts
     if (step % job.stepsPerEpoch === 0) carried.train.clear()
     else carried.train.handOn(this.#kernels)
     this.number = step + ahead
-    const source = sources.get(`${part ?? rank.rank}/${of ?? rank.worldSize}`) as BatchSource
+    const source = sourceOf(part ?? this.part, of ?? rank.worldSize)
     const { units, globalUnits } = source.fill(this.number, this.batch)
     divisor[0] = Math.max(1, job.program.divisor === 'local' ? units : globalUnits)
     this.share = units / Math.max(1, globalUnits)

@@ -1,4 +1,5 @@
 import { CheckpointError, type TuttiError } from '../../base/errors.ts'
+import { sumOf } from '../../base/sums.ts'
 import { blockRange } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
@@ -109,6 +110,7 @@ export class Saver {
       const state = storeState(job, rank.worldSize, buffers.parameters)
       yield* store.snapshot(state)
       const { clocks } = state
+      if (job.program.store?.turns) clocks.fill(step)
       const tensors = namedTensors(job.layout, { ...state, best: buffers.best })
       write(undefined, { ...tensors, ...carried, clocks: { shape: [clocks.length], values: clocks } })
     } else if (!shard.isWhole) {
@@ -333,6 +335,8 @@ function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, {
   // numbers.
   const ended = (saved.state.steps as number | undefined) ?? saved.step
   const own = Array.from(clocks, (clock) => Math.min(clock === retired || clock < 0 ? ended : clock, steps))
+  // Turns begin at one step for all ranks. The clocks differ if tutti 0.4 or earlier wrote them.
+  if (program.store?.turns) return own.fill(Math.floor(sumOf(own) / worldSize))
   // In a synchronous system, the server holds the last step that all ranks completed.
   return isAsynchronous(program) ? own : own.fill(Math.min(...own))
 }

@@ -128,7 +128,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const summed = { gradients: buffers.gradients, messages: (shared.messages ?? own.messages)!, lists: own.lists, read: pieces.touched }
   const trainer = new Trainer({
     ...memory,
-    sources: batchSources(job, rank, source, dataKernels, augmentation),
+    sourceOf: batchSources(job, rank, source, dataKernels, augmentation),
     scored: validation ?? test,
     test: validation && test,
     pieces,

@@ -37,8 +37,8 @@ export interface RankMemory {
 
 /** The parts of a trainer. train-rank.ts assembles them. */
 export interface TrainerParts extends RankMemory {
-  /** The source of each part of a global batch, by a key such as `0/2`. */
-  readonly sources: ReadonlyMap<string, BatchSource>
+  /** The source of part `part` of `of` equal parts of a global batch. */
+  readonly sourceOf: (part: number, of: number) => BatchSource
   /** The rows for evaluations during the run, and the rows on which only the final model is scored. */
   readonly scored: PlacedRows | undefined
   readonly test: PlacedRows | undefined

@@ -3,7 +3,6 @@
  * checkpoints. The loss is Σ wᵢ·ℓᵢ / divisor, so the sum of the ranks' gradients is the gradient of the global batch.
  */
 import { ConfigError } from '../../base/errors.ts'
-import { upTo } from '../../base/up-to.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { edgePrefix } from '../../nn/graph/graph.ts'
 import { kernelsOnThreads } from '../../base/kernels/update-threads.ts'
@@ -28,9 +27,12 @@ import type { Factor } from '../program/instructions/algebra.ts'
 import type { Run } from '../program/instructions/batches.ts'
 import type { Work, WorkingRank } from '../program/instructions/rule.ts'
 import { type BasicInstruction, ruleOf } from '../program/instructions/table.ts'
-import { instructionsOf, isAsynchronous, type Program, walk } from '../program/program.ts'
+import { instructionsOf, isAsynchronous, walk } from '../program/program.ts'
 import type { RankResult } from '../job/rank-result.ts'
 import { type Restored, Saver } from './saver.ts'
+import { OwnTurns } from './own-turns.ts'
+import { stepReports } from './step-reports.ts'
+import { skip } from '../program/instructions/stores.ts'
 import { StateMark } from './state-mark.ts'
 import { changesParameters, rescuedState } from './surviving-state.ts'
 import { StepClock } from '../program/step-clock.ts'
@@ -38,9 +40,6 @@ import type { StoreClient } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { applyRule } from '../parameters/update-rule.ts'
 import { blockSeconds, secondsFor } from '../job/virtual-costs.ts'
-
-/** Minimum time between two step events, in seconds of the train clock. */
-const reportEverySeconds = 0.1
 
 /** The stop flag for a diverged loss. It is larger than any sum of ordinary stop flags. */
 const diverged = 1 << 20
@@ -74,9 +73,9 @@ export class Trainer implements Machine, WorkingRank {
   /** Empty until the first `deal`; the ranks take turns until then. */
   owners: readonly number[] = []
   lastSummed = 'gradients'
-  #lastReport = Number.NEGATIVE_INFINITY
-  /** The first rank that computes a loss. */
-  readonly #reporter: number
+  readonly #report: ReturnType<typeof stepReports>
+  /** Present while the parameter server assigns this rank's batches. */
+  #turns: OwnTurns | undefined
   readonly #mark: StateMark
   /** Whether this rank's own state is saved after a loss, and whether a sum overwrites its parameters. */
   readonly #rescuesOwn: boolean
@@ -103,12 +102,14 @@ export class Trainer implements Machine, WorkingRank {
     this.saver = new Saver(parts, this.evaluator)
     this.exchanges = new Exchanges(job.program, rank)
     this.frames = new FrameRing(parts, this.kernels)
-    this.#reporter = firstWithLoss(job.program, rank.worldSize)
+    this.#report = stepReports(job, rank, this.clock)
+    this.#turns = job.program.store?.turns && new OwnTurns(job, rank.rank, rank.worldSize)
   }
 
   /** Resumes from a checkpoint. The run stops at once if the restored scores already meet the stopping rule. */
   *goOn({ step, isUnscored }: Restored): RankTask {
     this.step = step
+    this.#turns?.startAt(step)
     this.clock.start()
     const missed = isUnscored && [...walk(this.job.program.body)].find((each) => each.do === 'evaluate')
     if (missed) yield* this.evaluate(missed.of)
@@ -148,12 +149,7 @@ export class Trainer implements Machine, WorkingRank {
 
   /** The learning rate of the current step. */
   get rate(): number {
-    return this.#rateAt(this.step)
-  }
-
-  /** @param step - From 0 */
-  #rateAt(step: number): number {
-    return learningRateAt(this.job.schedule, this.job.optimizer.learningRate, step, this.job.steps)
+    return learningRateAt(this.job.schedule, this.job.optimizer.learningRate, this.step, this.job.steps)
   }
 
   rangeOf(name: string): ParameterRange {
@@ -238,13 +234,22 @@ export class Trainer implements Machine, WorkingRank {
       const { wishes } = this.#parts.buffers
       wishes[0] = stop
       wishes[1] = save ? 1 : 0
+      wishes[2] = this.#progress
       yield this.exchanges.agreeOn(wishes)
+      if (this.#turns) this.#endTurns(wishes[2])
       stop = wishes[0] as number
       save = wishes[1] > 0
     }
     if (stop > 0) this.stopping = this.interrupted = true
     if (stop >= diverged) this.divergedAt ??= this.step
     this.saver.wanted = save
+  }
+
+  /** All ranks have ended their turns, and continue from the same step. */
+  #endTurns(step: number): void {
+    this.#turns = undefined
+    this.step = step
+    if (step > this.evaluator.resumedAt) this.#report(step, this.#loss())
   }
 
   get sharesNorm(): boolean {
@@ -297,31 +302,43 @@ export class Trainer implements Machine, WorkingRank {
     this.clock.bookWait(from)
   }
 
-  report(): void {
+  report(): RankTask | undefined {
     this.step++
     if (this.store !== undefined) this.staleness[this.store.lead] = (this.staleness[this.store.lead] ?? 0) + 1
-    this.clock.endStep(this.step)
+    this.clock.endStep(this.storeClock)
     const loss = this.#loss()
     if (!Number.isFinite(loss)) this.divergedAt ??= this.step
     if (this.divergedAt !== undefined) this.#mark.set('step', 0)
     else if (this.#rescuesOwn) this.#mark.set('step', this.step)
     if (this.#sumsParameters) this.#mark.set('isCopied', false)
-    if (this.#rank.rank !== this.#reporter) return
-    const time = this.clock.trainSeconds
-    const last = this.step === this.job.steps
-    if (!last && time - this.#lastReport < reportEverySeconds) return
-    this.#lastReport = time
-    this.#rank.emit({
-      type: 'step',
-      step: this.step,
-      steps: this.job.steps,
-      epoch: this.epoch,
-      samples: this.step * this.job.globalBatchSize,
-      time,
-      // Until the replicas of sites are first summed, the loss is that of one site.
-      loss: this.job.rows.owners && this.job.program.replicasDiffer && this.lastSummed === 'gradients' ? Number.NaN : loss,
-      learningRate: this.#rateAt(this.step - 1),
-    })
+    // Until the replicas of sites are first summed, the loss is that of one site.
+    const isPrivate = this.job.rows.owners && this.job.program.replicasDiffer && this.lastSummed === 'gradients'
+    this.#report(this.#progress, isPrivate ? Number.NaN : loss)
+    return this.#turns?.isOverAt(this.storeClock) ? this.#nextTurn(this.#turns) : undefined
+  }
+
+  /** Begins the next turn. If the last one has completed the step of an evaluation, this rank takes its snapshot. */
+  *#nextTurn(turns: OwnTurns): RankTask {
+    const { storeClock } = this
+    const { length } = turns
+    yield* this.store!.nextTurn(turns.turn, storeClock)
+    skip(this, turns.step - this.step)
+    if (turns.choosesRows) this.frames.part = turns.part
+    else this.frames.lag = this.skipped
+    const { evaluateEvery: period, steps, stepsPerEpoch } = this.job
+    const before = turns.progressAt(storeClock - length)
+    const last = Math.min(turns.progressAt(storeClock), steps - 1)
+    for (let step = before - (before % period) + period; step <= last; step += period)
+      yield* this.evaluator.takeSnapshot({ step, epoch: step / stepsPerEpoch, time: this.clock.trainSeconds })
+  }
+
+  get storeClock(): number {
+    return this.#turns ? this.step - this.skipped : this.step
+  }
+
+  /** The completed steps of the run. With turns, `step` only describes this rank's batch. */
+  get #progress(): number {
+    return this.#turns ? Math.max(1, this.#turns.progressAt(this.storeClock)) : this.step
   }
 
   /** The mean loss of the last step: over the global batch if the ranks summed it, and otherwise over this rank's rows. */
@@ -330,7 +347,8 @@ export class Trainer implements Machine, WorkingRank {
     const { program } = this.job
     if (!isAsynchronous(program)) return this.flat(this.lastSummed)[at] as number
     const own = this.#parts.buffers.gradients[at] as number
-    return program.divisor === 'local' ? own : (own * this.job.globalBatchSize) / this.frames.batch.rows.length
+    // A part of the last batch of an epoch may be empty.
+    return program.divisor === 'local' ? own : own / (this.frames.share || 1)
   }
 
   *evaluate(of: string): RankTask {
@@ -352,7 +370,7 @@ export class Trainer implements Machine, WorkingRank {
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
     // The other ranks wait while rank 0 writes the last checkpoint, which is not training.
     if (always && (this.stopping || this.step === this.job.steps) && !this.#rank.isVirtual) this.clock.stop()
-    return this.saver.save(this.step)
+    return this.saver.save(this.#progress)
   }
 
   /** Runs the first batch without updating anything, so that sessions and caches are warm before the clock starts. */
@@ -375,13 +393,4 @@ export class Trainer implements Machine, WorkingRank {
       ...(this.#parts.shard.tables.size > 0 ? { blockReads: this.#blockReads } : {}),
     }
   }
-}
-
-/** The first rank that computes a loss. */
-function firstWithLoss(program: Program, worldSize: number): number {
-  const { pieces } = program
-  if (pieces === undefined) return 0
-  const losses = (rank: number): boolean =>
-    [...instructionsOf(program, rank)].some((each) => each.do === 'run' && pieces[each.piece]?.outputs.some(({ name }) => name === 'loss'))
-  return upTo(worldSize).findIndex(losses)
 }

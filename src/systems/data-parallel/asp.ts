@@ -1,5 +1,5 @@
 import { defineSystem, option } from '../define.ts'
-import { serverProgram, withServer } from './parts/server-program.ts'
+import { freeAdmission, serverProgram, unequalShares, withServer } from './parts/server-program.ts'
 
 /**
  * Use this system if workers differ much in speed, and throughput matters more than reproducible results.
@@ -19,11 +19,14 @@ export const asp = defineSystem({
   },
   repeats: 'no, because gradients arrive in any order',
   maxStaleness: 'unbounded (about p − 1 with equal speeds)',
-  evaluates: 'the parameters that rank 0 last read from the server',
+  evaluates: 'snapshots of the parameter server',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n },
-  deviations: ['Each shard is locked while it is updated or read. A read is consistent within a shard, but not across shards.'],
+  deviations: [
+    'Each shard is locked while it is updated or read. A read is consistent within a shard, but not across shards.',
+    unequalShares,
+  ],
   tuning: 'If the loss oscillates, lower the learning rate or the momentum, because stale gradients act like additional momentum.',
   options: { servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }) },
-  build: (context, { servers }) => serverProgram(context, { shards: servers || context.worldSize, admission: { kind: 'asp' } }),
+  build: (context, { servers }) => serverProgram(context, { shards: servers || context.worldSize, ...freeAdmission(context) }),
 })

@@ -27,7 +27,7 @@ export const backup = defineSystem({
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: () => 0 },
   deviations: [
-    'One server stores all parameters, so a step uses the same N workers for every parameter. In the paper, each server takes its own first N.',
+    'Between processes, each shard takes its own first N gradients, as in the paper. Within one process, all shards take the same N.',
     'The global batch is split across all N + b workers. A step learns from the rows of N workers, and the other rows are skipped in that epoch.',
     'Workers synchronise for each evaluation and at the end. There they do wait for the slowest worker.',
     'All workers restart if one is lost. The server of the paper continues with the remaining workers.',
@@ -40,6 +40,11 @@ export const backup = defineSystem({
       min: 0,
       doc: 'b, number of gradients that a step does not wait for; a step always uses at least one',
     }),
+    servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker, or one for two workers' }),
   },
-  build: (context, { spare }) => serverProgram(context, { shards: 1, admission: { kind: 'backup', spare } }),
+  build(context, { spare, servers }) {
+    // With two workers, a second shard would add messages and save no bytes.
+    const shards = servers || (context.worldSize > 2 ? context.worldSize : 1)
+    return serverProgram(context, { shards, admission: { kind: 'backup', spare } })
+  },
 })

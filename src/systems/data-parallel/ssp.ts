@@ -29,7 +29,7 @@ export const ssp = defineSystem({
     'With s = 0, a read must not see newer updates either, so pushes wait until their step is complete. This equals `bsp`.',
   ],
   tuning:
-    'Raise `staleness` if workers wait for a slow one (“wait” in the report). Lower it if accuracy after the same number of epochs falls.',
+    'Raise `staleness` if workers wait for a slow one (“wait” in the report). Lower it if accuracy after the same number of epochs falls. A worker that is always slow sets the pace with any bound, so use `asp` then.',
   options: {
     staleness: option.integer({ default: 3, min: 0, doc: 's, maximum number of steps by which the fastest worker may lead the slowest' }),
     servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }),

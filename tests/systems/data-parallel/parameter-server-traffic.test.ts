@@ -20,10 +20,16 @@ function hasMpi(): boolean {
   }
 }
 
-/** Bytes and messages of pushes and pulls by link. */
-function storeLinks({ traffic }: TrainRun) {
+/** Bytes and messages of pushes and pulls by link. The workers of `asp` take unequal shares, so their links are added up as `all`. */
+function storeLinks({ traffic, config }: TrainRun) {
   const links = traffic.links.filter(({ phase }) => phase === 'push' || phase === 'pull')
-  return Object.fromEntries(links.map(({ from, to, phase, bytes, messages }) => [`${phase} ${from}→${to}`, { bytes, messages }]))
+  const worker = (rank: number) => (config.system === 'asp' ? 'all' : rank)
+  const sums: Record<string, { bytes: number; messages: number }> = {}
+  for (const { from, to, phase, bytes, messages } of links) {
+    const key = phase === 'push' ? `push ${worker(from)}→${to}` : `pull ${from}→${worker(to)}`
+    sums[key] = { bytes: bytes + (sums[key]?.bytes ?? 0), messages: messages + (sums[key]?.messages ?? 0) }
+  }
+  return sums
 }
 
 describe('the traffic of a parameter server', () => {
@@ -31,14 +37,15 @@ describe('the traffic of a parameter server', () => {
   it.each(systems)(`%s: the same on threads, ${others.join(' and ')}`, { ...slow, timeout: 60_000 }, async (system, systemOptions) => {
     const links = storeLinks(await run({ system, systemOptions, fabric: 'threads', workers: 3 }))
     const owners = Math.min(systemOptions.servers, 3)
+    const [worker, count] = system === 'asp' ? ['all', 3] : [2, 1]
     for (let owner = 0; owner < owners; owner++) {
       // One push and one pull per step, and one more pull at the end.
-      const pushed = links[`push 2→${owner}`]
-      expect(pushed?.messages).toBe(24)
+      const pushed = links[`push ${worker}→${owner}`]
+      expect(pushed?.messages).toBe(24 * count)
       const pulls = system === 'bsp' ? 24 : 25
-      expect(links[`pull ${owner}→2`]).toEqual({ bytes: ((pushed?.bytes ?? 0) / 24) * pulls, messages: pulls })
+      expect(links[`pull ${owner}→${worker}`]).toEqual({ bytes: ((pushed?.bytes ?? 0) / 24) * pulls, messages: pulls * count })
     }
-    expect(links[`push 2→${owners}`]).toBeUndefined()
+    expect(links[`push ${worker}→${owners}`]).toBeUndefined()
     for (const fabric of others) expect(storeLinks(await run({ system, systemOptions, fabric, workers: 3 }))).toEqual(links)
   })
 

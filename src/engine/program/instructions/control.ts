@@ -2,7 +2,7 @@
 import { flag, optional, word, wordOf } from './fields.ts'
 import { type InstructionRule, nothing, type WorkingRank } from './rule.ts'
 
-/** Counts the step, and reports it to the driver at a limited rate. */
+/** Counts the step, and reports it to the driver at a limited rate. At the end of a turn, it begins the next one. */
 export interface Report {
   readonly do: 'report'
 }

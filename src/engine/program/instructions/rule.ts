@@ -72,6 +72,8 @@ export interface WorkingRank extends AnyRank {
   step: number
   /** The steps that the other ranks took without this one. */
   skipped: number
+  /** This rank's clock at the parameter server: `step`, or with turns the steps that it took itself. */
+  readonly storeClock: number
   /** The rank that computes each portion of the global batch. */
   owners: readonly number[]
   /** The array whose tail holds the flags to stop and to save. */
@@ -85,7 +87,7 @@ export interface WorkingRank extends AnyRank {
   run(instruction: Run): Promise<void>
   update(): RankTask | undefined
   agree(by: Agree['by']): Work
-  report(): void
+  report(): Work
   evaluate(of: string): Work
   checkpoint(always: boolean): Work
 }

@@ -19,7 +19,7 @@ export const push: InstructionRule<Push, WorkingRank> = {
       clipGradient(rank.kernels, own, rank.job.layout, rank.job)
       rank.beforeSum(buffer)
     }
-    if (rank.store) yield* rank.store.push(own, rank.step + 1)
+    if (rank.store) yield* rank.store.push(own, rank.storeClock + 1)
   },
   checked(_, rank) {
     rank.hasSummed = rank.clocks.push(rank.rank)
@@ -44,7 +44,7 @@ export const pull: InstructionRule<Pull, WorkingRank> = {
   *perform(_, rank) {
     // A server that sums pushes returns the summed tail with the parameters, so `agree` must read it there.
     rank.lastSummed = 'parameters'
-    if (rank.store) skip(rank, (yield* rank.store.pull(rank.flat('parameters'), rank.step + 1)) - rank.step - 1)
+    if (rank.store) skip(rank, (yield* rank.store.pull(rank.flat('parameters'), rank.storeClock + 1)) - rank.storeClock - 1)
   },
   checked: (_, rank) => admitted(rank),
   *simulated(_, rank) {
