@@ -6,6 +6,7 @@ import type { DType, F32, NumericArray } from '../../base/memory/dtype.ts'
 import { frameRows } from '../buffers/buffers.ts'
 import { keptForms } from '../exchange/coded-sum.ts'
 import type { CodecSpec } from '../compression/table.ts'
+import { denseStart, messageLength, type SumPlan } from '../exchange/sum-plan.ts'
 import type { Machine } from '../program/executor.ts'
 import { Exchanges } from '../program/exchanges.ts'
 import { valueSizes } from '../program/frames.ts'
@@ -110,6 +111,24 @@ export class SimulatedRank implements Machine, TimedRank {
 
   /** Compressed messages have their real lengths, too. */
   readonly coded: CodedSums = { sum: (comm, spec, _, algorithm) => this.#carryCodes(comm, spec, algorithm) }
+
+  get gradientSum(): TimedRank['gradientSum'] {
+    const { sumPlan } = this.job
+    return sumPlan?.tables.length ? { run: () => this.#carryRows(sumPlan) } : undefined
+  }
+
+  /** The exchanges of `GradientSum`. */
+  *#carryRows(plan: SumPlan): RankTask {
+    const { comm } = this.exchanges
+    const length = messageLength(plan)
+    const into = new Int32Array(this.#world.memory(4 * comm.size * length), 0, comm.size * length)
+    const options = { waitsAtOnce: true, phase: 'gradients' }
+    yield comm.start({ kind: 'allGather', data: into.subarray(comm.rank * length, (comm.rank + 1) * length), into }, options)
+    yield comm.start(
+      { kind: 'allReduce', data: this.array('gradients').subarray(denseStart(plan)), op: 'sum', algorithm: 'native' },
+      options,
+    )
+  }
 
   beforeSum(): void {}
 

@@ -1,4 +1,3 @@
-import { denseStart, messageLength } from '../exchange/sum-plan.ts'
 import type { TrainJob } from '../job/job.ts'
 import { type Instruction, type Loop, loopsIn, type Program } from '../program/program.ts'
 import { simulate } from './simulate.ts'
@@ -21,9 +20,7 @@ export async function expectedBytesPerStep(job: TrainJob, workers: number): Prom
     const { traffic } = await simulate({ ...job, program }, workers, { latencySeconds: 0, secondsPerByte: 0 })
     bytes += times * traffic.flatMap(({ links }) => [...links]).reduce((sum, link) => sum + link.bytes, 0)
   }
-  // The simulation all-reduces the sparse tables, but the run all-gathers their rows.
-  const savedWords = job.sumPlan ? (workers - 1) * ((2 * denseStart(job.sumPlan)) / workers - messageLength(job.sumPlan)) : 0
-  return bytes / workers / job.steps - 4 * savedWords
+  return bytes / workers / job.steps
 }
 
 function partsOf({ program, steps }: TrainJob): Part[] {

@@ -45,6 +45,7 @@ import { fixedCosts } from './fixed-costs.ts'
 import { defaultPartition, networkRows } from './job-rows.ts'
 import { defaultLoss, preprocessWithLoss } from './objective.ts'
 import type { PreparedSpec } from './preprocess.ts'
+import { resumedOptions } from './resumed-options.ts'
 import { warnOfUnshiftedLabels } from './unshifted-labels.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 
@@ -147,7 +148,7 @@ function resolveTraining(spec: PreparedSpec, model: Model, firstWorkers?: number
   const spread = spreadOf(spec, system)
   if (system.isSerial && spread.workers > 1)
     throw new ConfigError(`${system.id}: too many workers — expected 1, got ${spread.workers} (use another system, such as bsp)`)
-  const options = resolveOptions(system, spec.systemOptions ?? {})
+  const options = resolveOptions(system, { ...resumedOptions(system, spec.resume), ...spec.systemOptions })
   const { loss, metric } = objectiveOf(spec, model)
   const recipe = recipeOf(system, spec, options, firstWorkers ?? spread.workers)
   const isLong = (3 * model.flopsPerSample * recipe.globalBatchSize) / spread.workers > longStepFlops
@@ -263,9 +264,10 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
   const layout = layoutParameters([...model.parameters, ...ownParameters], buckets)
   const program = spellOut(built, context.graph, settings.microBatches)
   const isInStep = learnsInStep(program, recipe.optimizer, workers)
-  // Simulations compare the systems as they were published, so they send whole gradients.
   const isReal = spread.fabric !== 'virtual' && spec.network === undefined
-  const sumPlan = isInStep && isReal && spread.fabric !== 'sites' ? planSum(program, layout, recipe.globalBatchSize, workers) : undefined
+  const planned = isInStep && spread.fabric !== 'sites' ? planSum(program, layout, recipe.globalBatchSize, workers) : undefined
+  // Without sparse tables, the plan only saves copies within one machine.
+  const sumPlan = isReal || planned?.tables.length ? planned : undefined
   const units = isSpread(program, workers) ? scoringUnits(evaluationGraph(model, loss, metric), layout) : []
 
   const intraOpThreads = intraOpThreadsOf(spec.intraOpThreads, spread)

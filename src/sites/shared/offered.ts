@@ -83,8 +83,8 @@ export function defaultOptions(system: AnySystem, sites: number, leastCount: num
   // With the μ of its paper, `fl-fedprox` would hardly move a network in one epoch.
   if (system.family === 'federated')
     return { clients: sites, share: 1, epochs: 1, ...(!isLegacy && Number(usual['mu']) > 0 && { mu: 0.01 }) }
-  // The outer momentum of the DiLoCo paper makes the steps seven times as long, which costs accuracy on tables.
-  if (!isLegacy && 'outerMomentum' in usual) return { outerMomentum: 0.5 }
+  // The request names this value, because a site with an older tutti has another default.
+  if ('outerMomentum' in usual) return { outerMomentum: isLegacy ? 0.9 : usual['outerMomentum'] }
   return 'minRows' in usual ? { minRows: Math.max(leastCount, Number(usual['minRows'])) } : {}
 }
 

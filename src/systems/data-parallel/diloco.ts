@@ -28,13 +28,21 @@ export const diloco = defineSystem({
   bytesPerStep: '2n(p−1)/(p·H)',
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['innerSteps'] as number) },
   recovery: { state: 'survivors' },
-  deviations: [],
+  deviations: [
+    'The default `outerMomentum` is 0.5. The paper has 0.9, but its inner optimiser is AdamW. With 0.5, 0.7 and 0.9, one epoch of LeNet-5 on two workers reached 97.0, 97.0 and 96.4 % on seed 100.',
+  ],
   tuning:
     'Raise `innerSteps` as long as accuracy after the same number of epochs does not fall. Lower `outerMomentum` if the score oscillates. With `outerRate` 1 and `outerMomentum` 0, the system equals `local`.',
   options: {
     innerSteps: option.integer({ default: 50, min: 1, doc: 'H, steps between two synchronisations' }),
     outerRate: option.number({ default: 0.7, min: 0, doc: 'γ, learning rate of the outer optimiser' }),
-    outerMomentum: option.number({ default: 0.9, min: 0, max: 0.999, doc: 'μ, Nesterov momentum of the outer optimiser' }),
+    outerMomentum: option.number({
+      default: 0.5,
+      formerDefault: 0.9,
+      min: 0,
+      max: 0.999,
+      doc: 'μ, Nesterov momentum of the outer optimiser',
+    }),
     allReduce: allReduceOption,
   },
   build(context, { innerSteps, outerRate: rate, outerMomentum: momentum, allReduce }) {

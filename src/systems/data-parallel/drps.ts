@@ -52,11 +52,16 @@ export const drps = defineSystem({
       default: 'together',
       doc: 'together: rows that occur in the same batches share a block; hash: rows are placed by a hash',
     }),
-    batches: option.integer({ default: 256, min: 0, doc: 'number of batches to inspect for the layout, before the first step' }),
+    batches: option.integer({
+      default: 256,
+      min: 0,
+      doc: 'number of batches to inspect for the layout, before the first step; at most those of the run',
+    }),
   },
   build(context, options) {
     // Frozen tables are left out, because they are never written back.
     const dealt = dealTables({ ...context, tables: context.tables?.filter((name) => context.backwardOrder.includes(name)) ?? [] })
-    return shardedProgram(context, { ...dealt, ...onDisk(context, dealt, options) }, denseBucket)
+    const batches = Math.min(options.batches, context.steps)
+    return shardedProgram(context, { ...dealt, ...onDisk(context, dealt, { ...options, batches }) }, denseBucket)
   },
 })

@@ -124,7 +124,7 @@ describe('PLX', async () => {
     const bytes = async (system: string, rows: number) => sent(await learn(system, 2, rows), 'rows', 'gradients').bytes
     const [small, large] = [await bytes('plx', 20_000), await bytes('plx', 80_000)]
     expect(large / small).toBeLessThan(1.1)
-    expect(large).toBeLessThan(0.05 * (await bytes('bsp', 80_000)))
+    expect(large).toBeLessThan(0.05 * (await bytes('hvd', 80_000)))
   })
 })
 

@@ -99,9 +99,19 @@ describe('workers that exchange only rows give the bits of a dense all-reduce', 
   }
   it.each(Object.entries(cases))('%s', slowExcept(0), async (_, spec) => {
     const rows = await run(false, { ...large, fabric: 'threads', ...spec })
-    const dense = await run(false, { ...large, ...spec, fabric: 'virtual' })
+    const dense = await run(false, { ...large, ...spec, fabric: 'virtual', system: 'hvd' })
     expect(sameBits(rows, dense)).toBe(true)
     expect(bytesIn(rows, 'gradients')).toBeLessThan(bytesIn(dense, 'gradients') / 2)
+  })
+
+  it('simulations send the same bytes, and the preflight predicts them', slow, async () => {
+    const real = await run(false, { ...large, fabric: 'threads' })
+    const simulated = await run(false, { ...large, fabric: 'virtual' })
+    expect(sameBits(simulated, real)).toBe(true)
+    const bytes = bytesIn(simulated, 'gradients')
+    expect(bytes / bytesIn(real, 'gradients')).toBeCloseTo(1, 1)
+    const { config, summary } = simulated
+    expect(bytes / config.workers / summary.steps / config.preflight.bytesPerStep!).toBeCloseTo(1, 2)
   })
 })
 

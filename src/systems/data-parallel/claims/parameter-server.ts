@@ -97,14 +97,14 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
     {
       text: 'it is up to 6.02 times as fast as Horovod on models with embeddings, and equally fast on others',
       source: 'abstract: 48 GPUs, One Billion Word and WMT English–German',
-      explanation: 'Horovod gathers the sparse gradients of embeddings. Our `hvd` and `bsp` sum whole tables, so they are easier to beat.',
+      explanation: 'Horovod gathers the sparse gradients of embeddings. Our `bsp` does so, too, but our `hvd` sums whole tables.',
     },
     defineClaim({
       text: 'it learns the same as bsp, in less time with embeddings, and in the same time without them',
       source: 'derived: it sends only the rows of a table that a batch uses',
       isProperty: true,
       setup: 'a model of clicks with embeddings, 4 workers, 1 Gbit/s',
-      ...against('bsp', 'bsp, which all-reduces whole tables'),
+      ...against('bsp', 'bsp, which gathers the rows of all batches'),
       figures: {
         distance: { says: 'the parameters differ from those of bsp by # parts per million', atMost: 10 },
         sparse: { says: '# times as fast', atLeast: 2 },
