@@ -79,6 +79,8 @@ export interface SystemMetadata {
   readonly networks?: string
   /** The network of `tutti run --data`, if the usual one does not suit: an MLP without dropout, or a convolutional network. */
   readonly defaultNetwork?: 'plain' | 'images'
+  /** For a system with one step per epoch: the least number of epochs of a workload, if the user sets no limit. */
+  readonly leastEpochs?: number
   /** The system runs with one worker only, and is the baseline of comparisons. */
   readonly isSerial?: boolean
   /** The system runs the plans of `planLayers`. It has no speed of its own, so `plan` does not list it. */

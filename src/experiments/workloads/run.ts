@@ -184,13 +184,21 @@ function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Datase
   return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), expectedWorkers(spec) ?? 1).globalBatchSize
 }
 
+/** Raises the epochs of a workload to the `leastEpochs` of a system, unless the run resumes one that began without them. */
+function defaultEpochs(epochs: number, system: string | AnySystem, { resume }: Pick<TrainSpec, 'resume'>): number {
+  const least = system === automatic ? 0 : (findSystem(system).leastEpochs ?? 0)
+  if (least <= epochs) return epochs
+  return resume !== undefined && readConfig(resume)?.preflight.steps === epochs ? epochs : least
+}
+
 /** Converts a workload and its options into the options of `train`. */
 export function trainSpec(workload: DeepWorkload | OwnWorkload, options: WorkloadOptions, data: Dataset): TrainSpec {
   const { rows: _, until, train: overrides, ...spread } = options
-  const { model, recipe, epochs } = workload
+  const { model, recipe } = workload
+  const system = systemOf(workload, options)
+  const epochs = defaultEpochs(workload.epochs, system, { ...spread, ...overrides })
   const { known } = workload as Partial<DeepWorkload>
   const budget = until?.epochs === undefined && until?.steps === undefined ? { epochs, ...until } : until
-  const system = systemOf(workload, options)
   const batch = batchOf({ ...spread, ...recipe, ...overrides, system }, data)
   const stepsPerEpoch = Math.max(1, Math.floor(data.rows / batch))
   const steps = budget?.steps ?? (budget?.epochs ?? epochs) * stepsPerEpoch

@@ -6,7 +6,8 @@ import { unitsOf } from '../../engine/rows/batch-source.ts'
 import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../engine/parameters/lbfgs.ts'
 import { type Learning, learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../engine/roles/local-training.ts'
 import { networkLayout } from '../../engine/roles/network.ts'
-import { Portions, type PortionWork, workOnPortions } from './parts/portions.ts'
+import { Portions } from './parts/portions.ts'
+import { type PortionWork, workOnPortions } from './parts/work-on-portions.ts'
 import type { Judged, RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
@@ -29,7 +30,7 @@ export const sblast = defineRoleSystem({
   family: 'data-parallel',
   module: import.meta.url,
   learns: 'network',
-  summary: 'Full-batch L-BFGS. A coordinator assigns small groups of rows, so slow or lost workers do not delay a step.',
+  summary: 'Full-batch L-BFGS. A coordinator assigns small groups of rows, so slow workers hardly delay a step.',
   reference: {
     authors: 'Dean et al.',
     title: 'Large Scale Distributed Deep Networks',
@@ -43,8 +44,10 @@ export const sblast = defineRoleSystem({
   repeats: 'no, the last bits may differ, because timing decides which worker sums which portions',
   maxStaleness: '0',
   evaluates: 'the last point that the line search accepted, on the coordinator',
-  bytesPerStep: 'a replica sends about 4n (two float64 sums); the coordinator sends n to each replica',
+  bytesPerStep:
+    'about 3n per replica (a float64 sum, and shards of the point); with up to three replicas, 4n to the coordinator and n back',
   defaultNetwork: 'plain',
+  leastEpochs: 30,
   faultOutcome: 3,
   workloads: ['mlp/waveform', 'mlp/mnist', 'lenet-5/mnist'],
   options: {
@@ -55,12 +58,13 @@ export const sblast = defineRoleSystem({
     }),
   },
   deviations: [
-    'The coordinator stores the parameters and the history, and does the vector algebra. The paper uses several servers. A lost replica therefore holds no state that is needed.',
+    'The coordinator stores the parameters and the history, and does the vector algebra. The paper shards these, too. Here a lost replica holds no needed state, and the others only repeat the step.',
+    'With at least four replicas, the fast ones are also the servers: each passes on one shard of the parameters, and sums one shard of the gradients.',
     'The coordinator scores each accepted point on the test rows while the replicas wait.',
-    'Replicas send their sums on request: before and after their last portions of a batch.',
+    'Replicas send their sums on request: servers after their last portion of a batch, and the others also before it.',
   ],
   tuning:
-    'Raise `portions` if workers differ much in speed. Lower it if a portion takes less than a few milliseconds. If you pass the optimiser `lbfgs`, its settings are used. Other optimisers are ignored.',
+    'An epoch is only one step, so a workload gets at least 30 epochs by default. With 10, 30 and 100, `mlp/waveform` reached 81.7, 85.2 and 84.9 % on seed 100; larger networks need more. Raise `portions` if workers differ much in speed. Lower it if a portion takes less than a few milliseconds. If you pass the optimiser `lbfgs`, its settings are used. Other optimisers are ignored.',
   metric: { name: 'loss', better: 'lower' },
   mayLose: true,
   outboxBytes: 2 ** 23,

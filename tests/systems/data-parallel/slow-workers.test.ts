@@ -1,0 +1,87 @@
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { nn, optim, schedule, type TrainRun, type TrainSpec, train } from '../../../dist/index.js'
+import { hasMpi } from '../../contracts/built.ts'
+import { slow, slowExcept } from '../../slow.ts'
+import { distance, flat, run, waveform } from '../small-run.ts'
+
+const slowed = (rank: number, factor = 3) => ({ faults: [{ rank, kind: 'slow', afterOperations: 0, factor }] }) as const
+const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
+const batchesOf = ({ ranks }: TrainRun): number[] => ranks.map(({ staleness = {} }) => total(Object.values(staleness)))
+const scoredSteps = ({ metrics }: TrainRun): number[] => metrics.flatMap(({ kind, step }) => (kind === 'evaluation' ? step : []))
+const folder = (): string => mkdtempSync(join(tmpdir(), 'tutti-slow-'))
+const realFabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
+
+/** The most bytes that one worker sends or receives. */
+function busiest({ ranks, traffic }: TrainRun): number {
+  const links = traffic.links.filter(({ from, to }) => from !== to)
+  const bytesOf = (end: 'from' | 'to', rank: number) => total(links.flatMap((link) => (link[end] === rank ? link.bytes : [])))
+  return Math.max(...ranks.flatMap(({ rank }) => [bytesOf('from', rank), bytesOf('to', rank)]))
+}
+
+describe('asynchronous systems', () => {
+  it.each([
+    ['asp', 7],
+    ['downpour', 0],
+    ['eamsgd', 3],
+  ])('%s takes at most 1.25 times as long if rank %i of 8 is three times slower', slowExcept(0), async (system, rank) => {
+    const spec = { system, fabric: 'virtual', workers: 8, until: { steps: 63 }, evaluateEvery: 20, schedule: schedule.cosine() } as const
+    const uneven = await run({ ...spec, ...slowed(rank), out: folder() })
+    expect(uneven.summary.trainSeconds / (await run(spec)).summary.trainSeconds).toBeLessThan(1.25)
+    expect(total(batchesOf(uneven))).toBe(8 * 63)
+    expect(scoredSteps(uneven)).toEqual([20, 40, 60, 63])
+  })
+
+  it('learn from every row once, with parts of different sizes and an incomplete last batch', async () => {
+    const spec = { fabric: 'virtual', workers: 5, globalBatchSize: 49, lastBatch: 'pad', until: { epochs: 1 } } as const
+    const learn = (learningRate: number, more: Partial<TrainSpec>) => run({ ...spec, optimizer: optim.sgd({ learningRate }), ...more })
+    // With such short steps, the order of the gradients does not matter.
+    const exact = await learn(1e-4, { workers: 1 })
+    const moved = distance(await learn(0, { workers: 1 }), exact)
+    expect(distance(await learn(1e-4, { system: 'asp', ...slowed(0) }), exact) / moved).toBeLessThan(0.005)
+  })
+
+  it.each(realFabrics)('share the batches on %s, and resume on other workers with their own rows', slow, async (fabric) => {
+    const spec = { system: 'easgd-async', systemOptions: { period: 4 }, partition: { kind: 'iid' }, out: folder() } as const
+    const first = await run({ ...spec, fabric, workers: 3, until: { steps: 26 }, ...slowed(0, 10) })
+    expect(total(batchesOf(first))).toBe(3 * 26)
+    const rest = await run({ ...spec, fabric: 'virtual', workers: 2, until: { steps: 50 }, resume: spec.out, ...slowed(1) })
+    expect(total(batchesOf(rest))).toBe(2 * 24)
+    expect(scoredSteps(rest)).toEqual([12, 24, 26, 36, 48, 50])
+  })
+})
+
+it.each([
+  ['diloco', { outerMomentum: 0.9 }],
+  ['downpour', { serverRate: 0.01 }],
+])('a resumed run of %s keeps its former default', slow, async (system, systemOptions) => {
+  const spec = { system, fabric: 'virtual', workers: 2, out: folder() } as const
+  await run({ ...spec, systemOptions, until: { steps: 10 } })
+  expect((await run({ ...spec, resume: spec.out })).config.systemOptions).toMatchObject(systemOptions)
+})
+
+describe('sharded servers', () => {
+  const wide = { model: nn.mlp([21, 128, 128, 3]), fabric: 'virtual', workers: 32, until: { steps: 2 } } as const
+  const sblast = (more: Partial<TrainSpec>) =>
+    train({ ...wide, system: 'sblast', data: waveform, optimizer: optim.lbfgs(), globalBatchSize: waveform.rows, ...more })
+
+  it('keep the traffic of backup and sblast near that of bsp', slow, async () => {
+    const ofBsp = busiest(await run({ ...wide, system: 'bsp' }))
+    expect(busiest(await run({ ...wide, system: 'backup' })) / ofBsp).toBeLessThan(1.5)
+    const ofSblast = busiest(await sblast({}))
+    expect(ofSblast / ofBsp).toBeLessThan(2)
+    expect(ofSblast / busiest(await sblast({ workers: 8 }))).toBeLessThan(1.25)
+  })
+
+  it('sblast counts every portion once, whenever a server is lost', slow, async () => {
+    const small = { model: nn.mlp([21, 4, 3]), until: { steps: 4 }, systemOptions: { portions: 14 } }
+    const alone = flat(await sblast({ ...small, workers: 1 }))
+    for (const [n, afterOperations] of [5, 9, 17, 24, 31, 38].entries()) {
+      const faults = [{ rank: 2, kind: 'crash', afterOperations }, ...slowed(1, 6).faults] as const
+      const learned = flat(await sblast({ ...small, workers: 4 + (n % 4), faults }))
+      expect(Math.hypot(...learned.map((value, at) => value - alone[at]!))).toBeLessThan(1e-5)
+    }
+  })
+})
