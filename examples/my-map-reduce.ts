@@ -26,6 +26,7 @@ export default defineRoleSystem({
   takesMissing: true,
   rows: 'splits', // a task reads only its own rows
   mayLose: true, // the run continues if a worker is lost
+  hasCompanion: () => true, // worker 0 runs tasks beside the master
   roles: {
     *site(site) {
       const { rows, width, options } = site

@@ -1,8 +1,11 @@
 /** Builds the job of a system with roles. `fit`, `train`, agents and streams each say what they need, and all get their job here. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { ConfigError } from '../base/errors.ts'
 import { packageVersion } from '../base/files/versions.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
+import { readManifest } from '../engine/checkpoint/checkpoint.ts'
 import type { JobRows, RoleJob } from '../engine/job/job.ts'
 import { sha256Of } from '../engine/job/sha256.ts'
 import { learningHash } from '../engine/program/learning-hash.ts'
@@ -67,6 +70,8 @@ export async function planRoles(
   const code = codeOf(system)
   const hashesOf = (part: object) => fingerprints(system, { ...options, ...part }, plan, spec.resume !== undefined)
   const former = formerlyMatched?.map(hashesOf).flatMap((each) => [each.programHash, ...(each.formerHashes ?? [])])
+  const hasCompanion = getsCompanion(system, request, spec.resume)
+  const worldSize = p + Number(hasCompanion)
   const planned: RoleJob = {
     kind: 'roles',
     version: packageVersion(),
@@ -76,6 +81,7 @@ export async function planRoles(
     learner: await learnerReference(system),
     virtualSecondsPerRow: plan.width / virtualElementsPerSecond,
     mayLose: code.mayLose === true,
+    ...(hasCompanion && { hasCompanion }),
     reproducible: spec.reproducible === true,
     ...work,
     ...checkpointSpec(spec),
@@ -85,7 +91,7 @@ export async function planRoles(
   const hasBackend = system.learns === 'network'
   const takesPasses = hasBackend ? undefined : code.takesPasses
   const { job, ...memory } = planMemory({
-    job: withReplacedRanks(planned, code, p),
+    job: withReplacedRanks(planned, code, worldSize),
     system: system.id,
     spread,
     hasBackend,
@@ -100,7 +106,7 @@ export async function planRoles(
     needsOf: (each, process) => roleNeeds(each, process, code),
   })
   const { network, faults } = spec
-  const length = code.statisticLength?.(shapeOf(planned, p)) ?? 0
+  const length = code.statisticLength?.(shapeOf(planned, worldSize)) ?? 0
   return {
     system,
     job,
@@ -119,6 +125,22 @@ export async function planRoles(
       options: { ...described.options, ...(network && { network }), ...(faults && { faults }) },
     },
   }
+}
+
+/** @throws {ConfigError} if the system asks for a companion, which would have no rows */
+function getsCompanion(system: ClassicalSystem, { spread, options }: RoleRequest, resume: string | undefined): boolean {
+  const code = codeOf(system)
+  if (code.hasCompanion !== undefined && typeof code.hasCompanion !== 'function')
+    throw new ConfigError(`${system.id}: invalid hasCompanion — expected a function such as () => true, got ${String(code.hasCompanion)}`)
+  if (!code.hasCompanion?.(options)) return false
+  const rows = code.rowsOf?.(options) ?? code.rows ?? 'own'
+  if (!['all', 'splits', 'none'].includes(rows))
+    throw new ConfigError(`${system.id}: a companion has no rows of its own — expected rows: 'all', 'splits' or 'none', got '${rows}'`)
+  if (spread.workers === 1 || spread.fabric === 'sites') return false
+  if (resume === undefined || code.stateFrom || !existsSync(join(resume, 'checkpoint/latest.json'))) return true
+  // If each rank has saved its own state in a run without a companion, the run must continue without one.
+  const { perRank, files, worldSize } = readManifest(join(resume, 'checkpoint'))
+  return !perRank || files.length > worldSize
 }
 
 /** A resumed run tries the subsets of at most this many free options. */

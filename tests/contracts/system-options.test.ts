@@ -66,7 +66,7 @@ it.each<[string, data.Dataset, Options, Cases]>([
 ])('the messages of %s', slowExcept(0), (system, rows, base, cases) => {
   const on = (workers: number) => async (options: Options) =>
     (await runSystem({ ...how, workers, system, data: rows, systemOptions: { ...base, ...options } })).traffic.links
-  return check(on(3), { ...cases, backups: [{ value: true }, { value: true, result: on(2), rejected: 'too few workers' }] })
+  return check(on(2), { ...cases, backups: [{ value: true }, { value: true, result: on(1), rejected: 'too few workers' }] })
 })
 
 it.each<[string, Options, Cases]>([

@@ -78,7 +78,8 @@ export function savedStep(dir: string): number {
 
 /** A pipeline needs a layer for each stage, and the small perceptron has only two. */
 export const ranksOf = ({ id, family, exampleWorkers }: AnySystem): number =>
-  exampleWorkers ?? (id === 'solo' ? 1 : family === 'pipeline' || family === 'model-parallel' ? 2 : 3)
+  // Three workers of boost-mr-grid would learn the three classes in one job, which leaves nothing to resume.
+  exampleWorkers ?? (id === 'solo' ? 1 : id === 'boost-mr-grid' || family === 'pipeline' || family === 'model-parallel' ? 2 : 3)
 
 /** Whether the system learns the parameters of one worker. */
 export const isExact = ({ rung }: AnySystem): boolean => rung === 'bit' || rung.startsWith('1e')

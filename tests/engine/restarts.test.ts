@@ -18,6 +18,7 @@ import { hasMpi } from '../contracts/built.ts'
 import { slow, slowExcept } from '../slow.ts'
 import { header, linesOf, rowsOf } from '../stream/rows.ts'
 import { perceptron, waveform } from '../systems/small-run.ts'
+import { plainFedavg } from '../without-companion.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-restarts-'))
 const crash = (rank: number, afterOperations: number) => ({ rank, kind: 'crash', afterOperations }) as const
@@ -124,7 +125,7 @@ it('restarts a pool that has lost its last worker, unless that worker threw', sl
     data: waveform,
     optimizer: base.optimizer,
     until: { steps: 5 },
-    system: 'fl-fedavg',
+    system: plainFedavg,
     workers: 2,
     restarts: 1,
   }

@@ -67,7 +67,7 @@ describe('GridSearchCV gives the results of scikit-learn', () => {
     const search = await new GridSearchCV({ estimator, paramGrid, cv: 3 }).fit(x, classes, { workers: 2 })
     await expectResults(search, golden.svc)
     expect(search.cvResults_['paramSvc__gamma']).toEqual([undefined, undefined, 0.05, 1, 0.05, 1])
-    expect(search.run_.ranks).toHaveLength(3)
+    expect(search.run_.ranks).toHaveLength(2)
   })
 
   it('with groups, several metrics and training scores', async () => {

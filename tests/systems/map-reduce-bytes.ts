@@ -7,9 +7,9 @@ export interface JobSizes {
   readonly outputs: number
 }
 
-/** The formula in src/engine/map-reduce/map-reduce.ts, for a run of these jobs. @param workers - All workers, including the master */
-export function mapReduceBytes(workers: number, jobs: readonly JobSizes[]): number {
-  const w = workers - 1
+/** The formula in src/engine/map-reduce/map-reduce.ts, for a run of these jobs. @param ranks - Includes the master, and any companion */
+export function mapReduceBytes(ranks: number, jobs: readonly JobSizes[]): number {
+  const w = ranks - 1
   const ofJob = ({ splits: S, partitions: R, broadcast, pairs, outputs }: JobSizes): number =>
     w * (28 + 4 * S + 4 * R + broadcast) + 20 * S + 12 * R + 8 * S * R + pairs + outputs
   return jobs.reduce((sum, job) => sum + ofJob(job), 8 * w)

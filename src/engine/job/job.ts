@@ -180,6 +180,8 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
   /** The run stops when the score on `judged` reaches `metric`. */
   readonly stopAt?: { readonly metric: number; readonly better: 'higher' | 'lower' }
   readonly mayLose?: boolean
+  /** Whether the run has one rank more than workers. It is the last, and a thread beside rank 0. */
+  readonly hasCompanion?: boolean
   /** Whether the workers keep their arrays with one value per row, because the driver does not need them. */
   readonly omitsRows?: boolean
   /** The ranks whose workers are replaced if they fail. */

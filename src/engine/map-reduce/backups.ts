@@ -51,8 +51,7 @@ export class BackupScheduler {
   #backupTasks = 0
 
   constructor(site: Site) {
-    if (site.worldSize < 3)
-      throw new ConfigError(`backups: too few workers — expected at least 3, including the master, got ${site.worldSize}`)
+    if (site.worldSize < 3) throw new ConfigError('backups: too few workers — expected at least 2 that run tasks, got 1 (raise workers)')
     if (scheduled.has(site)) throw new ConfigError('backups: mapReduce was called twice — expected one call that runs all jobs')
     scheduled.add(site)
     this.#site = site

@@ -1,5 +1,6 @@
 /**
- * MapReduce (Dean and Ghemawat 2004). Rank 0 is the master, and the other workers run its tasks. A single worker does both.
+ * MapReduce (Dean and Ghemawat 2004). Rank 0 is the master, and the other ranks run its tasks. With `hasCompanion`, these are as many as
+ * the workers. A single worker does both.
  *
  * `examples/my-map-reduce.ts` is a complete system with one job, and `backups.ts` has the variant with backup tasks.
  *
@@ -13,13 +14,14 @@
  *
  * The last three names are the sizes of the records (see `records.ts`); each output includes its key. The pairs include those that a worker
  * sends to itself, unless they exceed 64 KiB for one split. The end of `mapReduce` adds 8 bytes for each worker besides the master.
- * A single worker sends nothing.
+ * A single worker sends nothing. If the workers relay the broadcast (`relay.ts`), that adds 24w − 4 bytes.
  */
 import { ConfigError, RankFailedError } from '../../base/errors.ts'
 import { shown } from '../../base/option-checks.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { MapReduceJob } from './job.ts'
 import { BackupScheduler, runBackedUpTasks } from './backups.ts'
+import { isWorthRelaying, sendRelayed, treeOf } from './relay.ts'
 import { type Failure, failureOf, finalErrors, messages, nobody, taskRunner } from './worker.ts'
 import type { Site, Task } from '../roles/role.ts'
 
@@ -141,13 +143,25 @@ export class MapReduceMaster {
       for (const partition of outputs.keys())
         outputs[partition] = this.#alone(running, 'reduce', partition, () => tasks.reduce(stored.map((parts) => parts[partition]!.slice())))
     }
-    for (const to of this.#workers) yield* messages.on(this.#site).send(to, 'start', { job: number, partitions, broadcast })
-    if (this.#runOwn) yield* this.#runOwn()
+    yield* this.#start(running, { job: number, partitions }, broadcast)
     while (outputs.includes(undefined)) {
       yield* this.#map(running, pinned)
       yield* this.#reduce(running)
     }
     return job.decodeOutputs(outputs as Uint8Array[])
+  }
+
+  /** Gives every worker the job and its broadcast. */
+  *#start(running: Running, header: Readonly<{ job: number; partitions: number }>, broadcast: Uint8Array): Task {
+    const { send } = messages.on(this.#site)
+    const others = this.#workers.filter((rank) => rank !== 0)
+    const tree = treeOf(isWorthRelaying(others.length, broadcast.length) ? others : [])
+    for (const to of this.#workers) {
+      const branch = tree.get(to)
+      yield* branch ? send(to, 'relay', { ...header, ...branch }) : send(to, 'start', { ...header, broadcast })
+    }
+    if (tree.size > 0) yield* sendRelayed(this.#site, tree, broadcast, (rank) => this.#lose(running, rank))
+    if (this.#runOwn) yield* this.#runOwn()
   }
 
   /** Runs map tasks until a worker stores the pairs of every split. */

@@ -1,6 +1,7 @@
 /** The workers' side of MapReduce, and the messages between them and the master in `map-reduce.ts`. */
 import { ConfigError, DataError, messageOf } from '../../base/errors.ts'
 import type { JobTasks, MapReduceJob } from './job.ts'
+import { receiveRelayed } from './relay.ts'
 import type { Site, Task } from '../roles/role.ts'
 import { defineMessages } from '../roles/typed-messages.ts'
 
@@ -17,6 +18,8 @@ const kinds = {
   reduced: { partition: 'int32', outputs: 'uint8[]' },
   missed: {},
   failed: { task: 'int32', error: 'text', cause: 'text' },
+  // Replaces `start` if the broadcast comes from another worker.
+  relay: { job: 'int32', partitions: 'int32', parent: 'int32', children: 'int32[]' },
 } as const
 
 export const messages = defineMessages(kinds, 121)
@@ -49,10 +52,11 @@ export function taskRunner(site: Site, jobs: readonly MapReduceJob[], onLost?: (
   /** The pairs of this worker's map tasks, by split and partition. They stay until the next job, in case a reducer is lost. */
   const stored = new Map<number, Uint8Array[]>()
   return function* () {
-    const message = yield* receive(['start', 'map', 'reduce', 'end'], 0)
+    const message = yield* receive(['start', 'relay', 'map', 'reduce', 'end'], 0)
     if (message.kind === 'end') return false
-    if (message.kind === 'start') {
-      tasks = (jobs[message.job] as MapReduceJob).tasksOf(message.broadcast)
+    if (message.kind === 'start' || message.kind === 'relay') {
+      const broadcast = message.kind === 'start' ? message.broadcast : yield* receiveRelayed(site, message)
+      tasks = (jobs[message.job] as MapReduceJob).tasksOf(broadcast)
       partitions = message.partitions
       stored.clear()
     } else if (message.kind === 'map') {

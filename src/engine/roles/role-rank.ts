@@ -63,8 +63,8 @@ function ownRows(job: RoleJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' |
   if (needs === 'columns')
     return Object.fromEntries(ranks.map((rank) => [`own ${rank}`, { ...job, ranks: [rank], columns: blockRange(width, worldSize, rank) }]))
   if (generator || readsOnDemand(job)) return { own: { ...job, ranks: [] } }
-  const needsAll = (code.rows === 'all' && !job.rows.owners) || needs === 'stream' || needs === 'splits'
-  return { own: needsAll ? job : { ...job, ranks } }
+  const needsAll = ((needs ?? code.rows) === 'all' && !job.rows.owners) || needs === 'stream' || needs === 'splits'
+  return { own: needsAll || job.hasCompanion ? job : { ...job, ranks } }
 }
 
 /** Runs the role of one rank. */
@@ -84,6 +84,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
   const { reached, end, ...progress } = siteProgress(rank, code, { ...shape, rows: data.rows }, requests, summed, clock, saver)
   let patienceSeconds: number | undefined
   const facts = {}
+  const blocks = job.hasCompanion ? [...job.rows.blocks, { start: shape.rows, end: shape.rows, weight: 0 }] : job.rows.blocks
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
@@ -92,9 +93,9 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
     ...progress,
     data,
     judged: info.held.judged && job.judged && { ...attachRows(info.held.judged, segment, rank.rank), split: job.judged.split },
-    range: placedRange(job.rows.blocks[rank.rank] as RowBlock, data),
+    range: placedRange(blocks[rank.rank] as RowBlock, data),
     countTraffic: (transfer, phase) => clock.pause(() => rank.transfer([transfer], phase)),
-    blocks: job.rows.blocks,
+    blocks,
     columns: job.rows.needs === 'columns' ? blockRange(shape.width, worldSize, rank.rank) : { start: 0, end: shape.width },
     readRows: rowReader(job.rows, data),
     readSplit: job.rows.needs === 'splits' ? yield* waitFor(splitReader(job, data)) : noSplits,

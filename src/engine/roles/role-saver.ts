@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { StorageError } from '../../base/errors.ts'
+import { upTo } from '../../base/up-to.ts'
 import type { LostProcess, RankEnvironment } from '../../fabric/launch.ts'
 import {
   type CheckpointManifest,
@@ -91,9 +92,9 @@ export class RoleSaver {
     const { dir, resume } = checkpoint
     const saved = resume === undefined ? undefined : readManifest(resume)
     if (resume !== undefined && saved !== undefined) {
-      checkFits(saved, job, code, rank.worldSize, resume)
+      checkFits(saved, job, code, workersOf(job, rank.worldSize), resume)
       // Rank 0 may be replacing the files while a replacement starts.
-      const state = rank.life > 0 ? {} : readTensors(resume, saved, isOnFirst ? 0 : rank.rank % saved.worldSize)
+      const state = rank.life > 0 ? {} : readTensors(resume, saved, isOnFirst ? 0 : rank.rank % saved.files.length)
       if (Object.keys(state).length > 0) this.resumed = state
       this.firstStep = saved.step
       this.before = saved.state as RunStatus
@@ -240,9 +241,12 @@ export class RoleSaver {
 
 const isOneProcess = ({ mailbox }: RankEnvironment): boolean => mailbox === undefined
 
+const workersOf = ({ hasCompanion }: RoleJob, ranks: number): number => ranks - (hasCompanion ? 1 : 0)
+
 function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): NewManifest {
-  const state = { seed: job.seed, ...status, ...job.remembered, userFiles: userFilesOf(job) }
-  return { step, worldSize, programHash: job.learns ?? job.programHash, perRank: false, state }
+  const savers = job.hasCompanion && { ranks: upTo(worldSize) }
+  const state = { seed: job.seed, ...status, ...savers, ...job.remembered, userFiles: userFilesOf(job) }
+  return { step, worldSize: workersOf(job, worldSize), programHash: job.learns ?? job.programHash, perRank: false, state }
 }
 
 /** Saves the copy of this process after a worker or the driver was lost. It runs on the control thread. */

@@ -285,6 +285,11 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
   readonly roles: Readonly<Record<string, Role<Memory, O, Input>>>
   /** Returns the role of a worker (default: the first role). */
   roleOf?(rank: number, shape: RoleShape<O, Input>): string
+  /**
+   * Return true if rank 0 only assigns work. With several workers, it then gets a second thread, which needs no slot. Roles see that
+   * companion as one more rank, the last, and the record counts it as rank 0. It needs the `rows` `all`, `splits` or `none`.
+   */
+  hasCompanion?(options: O): boolean
   /** Allocates arrays in the data segment, next to the rows, so that kernels can access them. */
   layOut?(shape: RoleShape<O, Input>, allocate: Allocate): Memory
   /** Allocates arrays that all workers of a process share. */

@@ -16,7 +16,6 @@ import { recipeOf, withOptions } from '../recipe.ts'
 import { estimators as table } from '../table.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { tell } from '../../run/options/events.ts'
-import { searchRanks } from '../model-selection/search/search-on-workers.ts'
 import { rowNamesOf } from '../model-selection/site-rows.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
@@ -189,7 +188,7 @@ export async function searchModels(
     {
       ...how,
       ...(isBroad(train) && { timeoutMs: how.timeoutMs ?? broadTimeoutMs }),
-      ...workersFor(how, searchRanks({ ...how, workers: searchWorkers(how) })),
+      ...workersFor(how, searchWorkers(how)),
       system: 'automl-autofit',
       data: rows,
       systemOptions,

@@ -44,7 +44,7 @@ export class Lane implements Parker, Workspace {
     control: ControlBlock,
     index: number,
     placement: LanePlacement,
-    options: { timeoutMs: number; spins: number; decides: boolean },
+    options: { timeoutMs: number; spins: number; decides: boolean; sharesCore?: boolean },
   ) {
     this.control = control
     this.index = index
@@ -55,7 +55,7 @@ export class Lane implements Parker, Workspace {
     this.#decides = options.decides
     this.#polling = new Polling(options.spins)
     this.#reads = readsPerPoll * Math.min(options.spins, pollsPerOffer)
-    this.progress = new Progress(this, options.timeoutMs)
+    this.progress = new Progress(this, options.timeoutMs, options.sharesCore)
   }
 
   /** World rank of a lane of this process. */

@@ -11,7 +11,7 @@ import { agentVariables, plainName, withoutAgent } from '../hosts/launch-agent.t
 import { networkVariables } from '../hosts/network-variables.ts'
 import { forgetHosts, readyHosts } from '../hosts/ready-hosts.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
-import { Run } from '../launchers/run.ts'
+import { Run, worldSizeOf } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { mpirunVersion } from '../requirements.ts'
 import { within } from '../within.ts'
@@ -68,7 +68,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   if (resident !== undefined) return resident.launch(options, numProcesses, ranksPerProcess)
   const version = await mpirunVersion()
 
-  const run = new Run<Result>(options, options.workers, numProcesses)
+  const run = new Run<Result>(options, worldSizeOf(options), numProcesses)
   const report = await checkFirst(run, options)
   if (run.error !== undefined) return run.result()
   const stays = mayShare(options)

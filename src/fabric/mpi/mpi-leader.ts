@@ -133,19 +133,20 @@ function compareIdentities(native: Mpi, base: Pointer, message: CommsMessage): v
   )
 }
 
-function makeComms(native: Mpi, base: Pointer, { ranksPerProcess, service, hybrid }: CommsMessage): MpiComms {
+function makeComms(native: Mpi, base: Pointer, { ranksPerProcess, service, hybrid, hasCompanion }: CommsMessage): MpiComms {
   const make = (): Pointer => {
     const comm = native.duplicate(base)
     made.push(comm)
     return comm
   }
   const pair = (): MpiPair => ({ data: make(), headers: make() })
-  const lanes = (): Pointer[][] => Array.from({ length: ranksPerProcess }, () => Array.from({ length: ranksPerProcess }, make))
+  const length = ranksPerProcess + Number(hasCompanion)
+  const lanes = (): Pointer[][] => Array.from({ length }, () => Array.from({ length }, make))
   const none: Pointer[][] = []
   return {
     main: pair(),
     service: service ? pair() : undefined,
-    lanes: hybrid ? lanes() : none,
+    lanes: hybrid || hasCompanion ? lanes() : none,
     serviceLanes: hybrid && service ? lanes() : none,
     mailbox: lanes(),
   }

@@ -23,15 +23,16 @@ export function mpiTransport(
   traffic: TrafficCounter,
 ): { comm: GroupCommunicator; mailbox: Communicator | undefined } {
   const mpi = loadMpi()
-  const { timeoutMs } = begin.run
+  const { timeoutMs, companion } = begin.run
   const { comms, ranksPerProcess } = transport
   const service = begin.role === 'service'
   const rank = begin.process.ranks[begin.localRank] as number
   const worldRanks = upTo(begin.run.worldSize)
   const seats = worldRanks.map((each): Seat => ({ process: Math.floor(each / ranksPerProcess), local: each % ranksPerProcess }))
+  if (companion !== undefined) seats[companion] = { process: 0, local: ranksPerProcess }
   const { hostOf } = begin.process
   const channel =
-    transport.kind === 'mpi'
+    transport.kind === 'mpi' && companion === undefined
       ? new MpiChannel(mpi, lane, { comms: pairOf(comms, service), rank, worldRanks, hostOf, owned: false, agreed: false })
       : hybridChannel(begin, transport, mpi, lane, seats)
   const mailbox = new MailboxChannel(mpi, lane, { rank, seats, lanes: comms.mailbox, worldRanks, hostOf })
@@ -56,6 +57,9 @@ function hybridChannel(begin: BeginMessage, transport: MpiSpec, mpi: Mpi, lane: 
     laneOf: (local) => (service ? ranksPerProcess + local : local),
     contexts: { next: 1 },
   }
+  const all = { seats, worldRanks: upTo(seats.length), hostOf: begin.process.hostOf, context: 0, agreed: false }
+  // A composition needs equally many threads in all processes.
+  if (begin.run.companion !== undefined) return new HybridChannel(place, { ...all, composition: undefined })
   const inside = new ThreadChannel(lane, mailbox, threadGroup(begin, service))
   const numProcesses = seats.length / ranksPerProcess
   const processes = upTo(numProcesses)
@@ -70,12 +74,8 @@ function hybridChannel(begin: BeginMessage, transport: MpiSpec, mpi: Mpi, lane: 
   }
   const between = own.local === 0 ? new MpiChannel(mpi, lane, group) : undefined
   return new HybridChannel(place, {
-    seats,
-    worldRanks: seats.map((_, each) => each),
-    hostOf: begin.process.hostOf,
-    context: 0,
+    ...all,
     composition: new Composition(inside, between, { process: own.process, numProcesses, perProcess: ranksPerProcess }),
-    agreed: false,
   })
 }
 

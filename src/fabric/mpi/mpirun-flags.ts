@@ -56,7 +56,7 @@ function allocationFlags({ numProcesses, hosts }: MpirunFlags): string[] {
   return needsCpus ? ['--mca', 'ras_slurm_use_entire_allocation', '1'] : []
 }
 
-/** After the loss of a node, the extra rank of a search must still fit on the others. */
+/** Whether the list gives a node more processes than Slurm has allocated there. */
 function exceedsAllocation(hosts: readonly string[]): boolean {
   const nodes = allocatedSlots()
   return parseHosts(hosts).some(({ name, slots }) => nodes.some((node) => node.name === name && node.slots < Number(slots)))

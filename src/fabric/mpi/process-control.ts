@@ -61,7 +61,9 @@ export async function controlRun(
   options: ControlOptions,
 ): Promise<void> {
   const { ranksPerProcess, numProcesses, run, transport } = job
-  const comms = { type: 'comms', numProcesses, ranksPerProcess, hybrid: transport === 'hybrid' } as const
+  const hasCompanion = run.companion !== undefined
+  const workers = numProcesses * ranksPerProcess
+  const comms = { type: 'comms', numProcesses, ranksPerProcess, hybrid: transport === 'hybrid', hasCompanion } as const
   if (world.process >= numProcesses) {
     await makeComms(leader, { ...comms, service: false, identity: '' }, run.timeoutMs)
     return
@@ -69,6 +71,8 @@ export async function controlRun(
   const ranks = Array.from({ length: ranksPerProcess }, (_, local) => world.process * ranksPerProcess + local)
   const hostOf = world.hostOf.slice(0, numProcesses).flatMap((host) => new Array<number>(ranksPerProcess).fill(host))
   const ranksOnHost = hostOf.filter((host) => host === world.hostOf[world.process]).length
+  if (hasCompanion) hostOf.push(world.hostOf[0] as number)
+  if (hasCompanion && world.process === 0) ranks.push(workers)
   const socket = await connectToDriver(job).catch((error: Error) => abandonStart(error.message))
   const exit = (): void => {
     options.onFailure?.(isDriverLost)
@@ -142,8 +146,8 @@ export async function controlRun(
   // The thread plays all roles of the small job, so it needs no other process.
   const warmUpLeader = async ({ ask }: ProcessInfo): Promise<void> => {
     if (job.warmUpJob === undefined) return
-    const { worldSize: workers, timeoutMs } = run
-    await warmUp({ fabric: 'virtual', workers, timeoutMs, module: new URL(moduleUrl), job: unpack(job.warmUpJob), answer: ask }, leader)
+    const small = { module: new URL(moduleUrl), job: unpack(job.warmUpJob), answer: ask }
+    await warmUp({ fabric: 'virtual', workers, hasCompanion, timeoutMs: run.timeoutMs, ...small }, leader)
   }
   // If the module is not allowed, the driver sends `fail`. The race lets a failed run end even if `prepare` never returns.
   await Promise.all([host.closed, allowed ? Promise.race([host.start(warmUpLeader), host.closed]) : undefined])

@@ -15,7 +15,7 @@ import type { LaunchOptions, LaunchResult } from '../launch.ts'
 import type { ToThread } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
 import { startThread } from '../launchers/resting-threads.ts'
-import { Run } from '../launchers/run.ts'
+import { Run, worldSizeOf } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
 import { type JobFrame, jobFrame } from './job-frame.ts'
@@ -101,7 +101,7 @@ export class ResidentWorld {
         `launch: not enough processes — expected at least ${numProcesses}, got ${size} from mpirun or srun (start more, or ask for fewer workers)`,
       )
     }
-    const run = new Run<Result>(options, options.workers, numProcesses)
+    const run = new Run<Result>(options, worldSizeOf(options), numProcesses)
     const server = await DriverServer.open(run, true, options.ports)
     const job = jobFrame(options, { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(true) })
     const forget = listenToSignals(options, run)

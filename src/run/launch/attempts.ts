@@ -24,6 +24,7 @@ import { checkpointSpec } from '../options/checkpoint-spec.ts'
 import type { RunEvent } from '../options/events.ts'
 import type { Launched } from './assemble-record.ts'
 import type { Change, JobOptions, JobPlan, JobPlanner, JobSpec } from './job-planner.ts'
+import { foldCompanion } from './fold-companion.ts'
 import { launchJob } from './launch-job.ts'
 import { Restarts } from './restarts.ts'
 import type { RunRecorder } from './run-recorder.ts'
@@ -145,7 +146,7 @@ export class Attempts<Plan extends JobPlan> {
       ...accessOf({ ...spec, ...planner.placement }),
       ...present({ timeoutMs, shape, hosts: hosts.length > 0 ? hosts : undefined }),
       ...(spec.faults && { faults: restarts.faults.filter(({ rank }) => rank < workers) }),
-      ...(job.kind === 'roles' && present({ mayLose: job.mayLose, replaces: job.replaces })),
+      ...(job.kind === 'roles' && present({ mayLose: job.mayLose, replaces: job.replaces, hasCompanion: job.hasCompanion })),
       survives: restarts.areOn,
       keepThreads,
       ...(keepThreads && warmUp && { warmUpJob: warmUp.job }),
@@ -158,7 +159,7 @@ export class Attempts<Plan extends JobPlan> {
       },
       onReplaced(rank, cause) {
         if (restarts.areOn) restarts.spendFault([rank])
-        recorder.add({ type: 'replaced', rank, step: recorder.step, seconds: recorder.seconds, cause })
+        recorder.add({ type: 'replaced', rank: rank % workers, step: recorder.step, seconds: recorder.seconds, cause })
       },
       onEvent: (raw) => {
         if ((raw as Unrepeatable).type === 'unrepeatable') {
@@ -171,7 +172,8 @@ export class Attempts<Plan extends JobPlan> {
         recorder.add(event, 'step' in event && event.step <= this.#replayedStep)
       },
     }
-    const ended = await (options.launch ?? launchJob)(launch, isLocal).finally(() => watching?.[Symbol.dispose]())
+    const byRank = await (options.launch ?? launchJob)(launch, isLocal).finally(() => watching?.[Symbol.dispose]())
+    const ended = launch.hasCompanion ? foldCompanion(byRank, launch.fabric) : byRank
     if (this.#pending && ended.error?.code !== 'ABORT') this.#noteReport()
     return { ...ended, change: stop.signal.reason as Change | undefined }
   }

@@ -145,13 +145,15 @@ function countedBytes({ dataBytes, workerBytes }: Usage, takenBytes: number): nu
 function usageOf<J extends Job>({ spread, needsOf, heapBytes, hasBackend, room }: OnHost<J>, job: J): Usage {
   const { workers, threadsPerProcess, fabric } = spread
   const { firstProcess, processes: processesOnHost } = room
+  const companions = job.kind === 'roles' && job.hasCompanion ? [workers] : []
   const layouts = upTo(processesOnHost).map((at) => {
     const ranks = upTo(threadsPerProcess).map((local) => (firstProcess + at) * threadsPerProcess + local)
-    return layOutProcess(needsOf(job, { ranks, worldSize: workers }))
+    if (firstProcess + at === 0) ranks.push(...companions)
+    return layOutProcess(needsOf(job, { ranks, worldSize: workers + companions.length }))
   })
   const numWorkers = processesOnHost * threadsPerProcess
   const dataBytes = layouts.reduce((sum, { usedBytes }) => sum + usedBytes, numWorkers * (heapBytes?.(job) ?? 0))
-  const ofThreads = (fabric === 'virtual' ? 1 : numWorkers) * idleBytes.thread
+  const ofThreads = (fabric === 'virtual' ? 1 : numWorkers + (firstProcess === 0 ? companions.length : 0)) * idleBytes.thread
   const ofProcesses = usesMpi(fabric) ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
   const ofBackends = hasBackend ? processesOnHost * idleBytes.backend : 0
   return {
@@ -227,9 +229,10 @@ function tooLarge<J extends Job>(question: OnHost<J>, { kind, mostBytes, needOf 
   const rows = Math.floor(safeShare * fitting * job.rows.rows)
   const { own } = needsOf(job, { ranks: [0], worldSize: spread.workers }).sets as { readonly own: NeededRows }
   const isPartitioned = rows > 0 && own.ranks !== undefined
+  const moreProcesses = spread.threadsPerProcess > 1 ? 'use the option fabric mpi' : 'use more workers with the option fabric mpi'
   const fixes = [
     kind === 'option' && isOnlyLimit && `raise the option memory to ${Math.ceil(askedBytes / safeShare / 1e7) * 10}MB`,
-    isPartitioned && (kind === 'segment' ? 'use more workers with the option fabric mpi' : 'use more hosts'),
+    isPartitioned && (kind === 'segment' ? moreProcesses : 'use more hosts'),
     rows > 0 && `ask for at most ${shortCount(rows)} rows with the option rows`,
     rows === 0 && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
     rows > 0 && !takesPasses && `choose ${ableModels}`,

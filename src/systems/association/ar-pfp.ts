@@ -35,13 +35,15 @@ export const arPfp = defineRoleSystem({
   faultOutcome: 3,
   deviations: [
     'It finds all frequent itemsets. The paper keeps the K most frequent ones for each item, and joins those lists in a third job.',
-    'The master also runs tasks, except with `backups`.',
+    'The master also runs tasks.',
     'If baskets share few prefixes, most become separate branches of the FP-tree, or stay outside it if they are short. That is faster.',
     'Items are assigned to the groups in turn, which balances them better than blocks of the F-list.',
   ],
   tuning: 'More workers help most at a low `minSupport`. More `groups` make each FP-tree smaller, but increase the traffic.',
   rows: 'splits',
   mayLose: true,
+  // Otherwise each worker has one split, so the master has nothing to assign while it runs its own.
+  hasCompanion: (options) => options.backups,
   worksInKernels: true,
   options: {
     ...miningOptions,

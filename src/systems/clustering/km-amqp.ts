@@ -55,11 +55,12 @@ export const kmAmqp = defineRoleSystem({
     'The messages are our reading of the abstract. Every worker can read all rows, so a task only names its chunk.',
     'The fabric starts and ends the workers, so no worker can join later. On `mpi`, all workers restart if one is lost.',
     'Without a broker, the leader keeps the queues, and the fabric carries the same messages.',
-    'The leader chooses the initial centres by k-means++ on a sample, and answers tasks only if no other worker is left. An empty cluster keeps its centre.',
+    'The leader chooses the initial centres by k-means++ on a sample, and shares its core with one of the workers. An empty cluster keeps its centre.',
   ],
   tuning: 'Use a few `chunks` for each worker, so that fast workers can take more of them. Every chunk costs two messages per iteration.',
   rows: 'all',
   mayLose: true,
+  hasCompanion: () => true,
   options,
   layOut: (shape, allocate) =>
     layOutLocalMeans({ ...shape, rows: Math.ceil(shape.rows / shape.options.chunks) }, shape.options.k, allocate),

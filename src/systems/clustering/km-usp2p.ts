@@ -1,5 +1,6 @@
 import { layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { overlay } from '../../engine/program/overlay.ts'
+import type { Task } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { links, peerSystem } from './parts/clustering-system.ts'
@@ -8,7 +9,9 @@ import { addTo } from '../shared/vectors.ts'
 const messages = defineMessages({
   walk: { left: 'float64' },
   here: {},
-  centres: { centres: 'float32[]' },
+  // The receiver is the first of `peers`, and asks the others. `walks` has the number of walks that ended at each.
+  centres: { peers: 'int32[]', walks: 'int32[]', centres: 'float32[]' },
+  received: {},
   sums: { sums: 'float64[]' },
   end: { centres: 'float32[]' },
 })
@@ -27,7 +30,7 @@ export const kmUsp2p = defineRoleSystem({
   id: 'km-usp2p',
   title: 'K-means with uniformly sampled peers',
   module: import.meta.url,
-  summary: 'K-means on one worker, which asks a random sample of the others in each iteration.',
+  summary: 'K-means in which one worker asks a random sample of all workers in each iteration.',
   reference: {
     authors: 'Datta, Giannella, Kargupta',
     title: 'Approximate distributed K-means clustering over a peer-to-peer network',
@@ -39,8 +42,11 @@ export const kmUsp2p = defineRoleSystem({
   rung: 'metric',
   repeats: 'no, because random walks arrive in any order',
   evaluates: 'the inertia of all rows, estimated from the sampled workers',
-  bytesPerStep: 's·(8L + 4kd + 8(k(d+1)+1)) / p',
-  deviations: ['The length of a walk is 10·ln N; the paper estimates it from the network.'],
+  bytesPerStep: '(8sL + q·(4kd + 8(k(d+1)+1))) / p, if the walks end at q other workers',
+  deviations: [
+    'The length of a walk is 10·ln N; the paper estimates it from the network.',
+    'A worker at which several walks end replies once, with that weight. The sampled workers pass on the centres and add their sums in a binary tree.',
+  ],
   tuning: 'Raise `sample` if the inertia jumps from step to step. Communication grows with it.',
   options: {
     k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
@@ -64,61 +70,72 @@ export const kmUsp2p = defineRoleSystem({
       const degree = (peer: number): number => network[peer].length
 
       /** Continues a walk until it leaves this worker or ends. A walk rarely moves to a neighbour with many more links. */
-      const walk = (left: number): { readonly left: number; readonly to: number } => {
+      function walk(left: number): Task {
         for (; left > 0; left--) {
           const to = network[rank][random.integer(degree(rank))]
-          if (random.uniform() < degree(rank) / degree(to)) return { left: left - 1, to }
+          if (random.uniform() < degree(rank) / degree(to)) return send(to, 'walk', { left: left - 1 })
         }
-        return { left: 0, to: rank }
-      }
-      let last: { readonly centres: Float32Array; readonly sums: Float64Array } | undefined
-      /** With few workers, many walks end at the same one, which then reads its rows only once. */
-      const sumsFor = (centres: Float32Array): Float64Array => {
-        if (last?.centres.every((value, at) => value === centres[at])) return last.sums
-        means.centres.set(centres)
-        last = { centres: centres.slice(), sums: means.assign().slice() }
-        return last.sums
+        return send(0, 'here')
       }
 
-      if (rank === 0) means.centres.set(means.start)
-      let merged: Float64Array | undefined
-      let missing = 0
-      for (let step = firstStep; ; ) {
-        if (rank === 0 && missing === 0) {
-          const moved = merged === undefined ? Number.POSITIVE_INFINITY : means.move(merged)
-          let goesOn = step < maxSteps
-          if (merged) {
-            site.report(++step, means.inertia(merged))
-            goesOn = yield* site.save(() => means.state)
-          }
-          if (!goesOn || moved < options.tolerance) {
-            for (let peer = 1; peer < worldSize; peer++) yield* send(peer, 'end', { centres: means.centres })
-            return means.result()
-          }
-          merged = undefined
-          missing = options.sample
-          for (let n = 0; n < options.sample; n++) {
-            const { left, to } = walk(length)
-            yield* send(to, 'walk', { left })
+      /** The number of walks that end at each worker. No worker computes meanwhile, because it would hold up the walks. */
+      function* sample(): Task<Map<number, number>> {
+        const ends = new Map([[0, 0]])
+        for (let n = 0; n < options.sample; n++) yield* walk(length)
+        for (let missing = options.sample; missing > 0; ) {
+          const message = yield* receive(['walk', 'here'])
+          if (message.kind === 'walk') yield* walk(message.left)
+          else {
+            ends.set(message.from, (ends.get(message.from) ?? 0) + 1)
+            missing--
           }
         }
-        const message = yield* receive()
-        if (message.kind === 'walk') {
-          const { left, to } = walk(message.left)
-          if (to === rank) yield* send(0, 'here')
-          else yield* send(to, 'walk', { left })
-        } else if (message.kind === 'here') yield* send(message.from, 'centres', { centres: means.centres })
-        else if (message.kind === 'centres') {
-          yield* send(0, 'sums', { sums: sumsFor(message.centres) })
-        } else if (message.kind === 'end') {
-          means.centres.set(message.centres)
-          return means.result()
-        } else {
-          if (merged) addTo(merged, message.sums)
-          else merged = message.sums
-          missing--
+        return ends
+      }
+
+      /** The weighted sums of `peers`, whose first is this worker. It gives each half of the others to the first of that half. */
+      function* sumsOf(peers: Int32Array, walks: Int32Array): Task<Float64Array> {
+        const middle = Math.ceil(peers.length / 2)
+        const part = (start: number, end?: number) => ({ peers: peers.subarray(start, end), walks: walks.subarray(start, end) })
+        const halves = [part(1, middle), part(middle)].filter((half) => half.peers.length > 0)
+        for (const half of halves) yield* send(half.peers[0], 'centres', { ...half, centres: means.centres })
+        // A long message advances only while its sender waits.
+        for (const half of halves) yield* receive('received', half.peers[0])
+        const sums = walks[0] > 0 ? means.assign().map((sum) => walks[0] * sum) : new Float64Array(options.k * (site.width + 1) + 1)
+        for (const half of halves) addTo(sums, (yield* receive('sums', half.peers[0])).sums)
+        return sums
+      }
+
+      function* lead(): Task {
+        means.centres.set(means.start)
+        for (let step = firstStep + 1, goesOn = step <= maxSteps; goesOn; step++) {
+          const ends = yield* sample()
+          const sums = yield* sumsOf(Int32Array.from(ends.keys()), Int32Array.from(ends.values()))
+          const moved = means.move(sums)
+          site.report(step, means.inertia(sums))
+          goesOn = (yield* site.save(() => means.state)) && moved >= options.tolerance
         }
       }
+
+      function* answer(): Task {
+        for (;;) {
+          const message = yield* receive(['walk', 'centres', 'end'])
+          if (message.kind === 'walk') {
+            yield* walk(message.left)
+            continue
+          }
+          means.centres.set(message.centres)
+          yield* send(message.from, 'received')
+          if (message.kind === 'end') return
+          yield* send(message.from, 'sums', { sums: yield* sumsOf(message.peers, message.walks) })
+        }
+      }
+
+      yield* rank === 0 ? lead() : answer()
+      const children = [2 * rank + 1, 2 * rank + 2].filter((child) => child < worldSize)
+      for (const child of children) yield* send(child, 'end', { centres: means.centres })
+      for (const child of children) yield* receive('received', child)
+      return means.result()
     },
   },
 })

@@ -112,12 +112,12 @@ export const federated: Readonly<Record<string, readonly Claim[]>> = {
       isCounted: true,
       figures: { expansion: { says: '# times the bytes of updates in the clear', atMost: 1.1 } },
       async observe({ run }) {
-        const [clients, workers] = [50, 3]
+        const [clients, workers] = [50, 2]
         const systemOptions = { clients, share: 1, epochs: 1 }
         const secure = await run({ workload: 'mlp/mnist', fabric: 'virtual', workers, rows: 1000, steps: 1, systemOptions })
         const n = 4 * Object.values(secure.learned).reduce((sum, { values }) => sum + values.length, 0)
         // Any system must send the model to the workers, so these bytes are not part of the protocol.
-        return { expansion: (bytesSent(secure) - (workers - 1) * n) / (clients * n) }
+        return { expansion: (bytesSent(secure) - workers * n) / (clients * n) }
       },
     }),
   ],

@@ -39,6 +39,7 @@ export const secagg = defineRoleSystem({
   options: federatedOptions({ secure: true }),
   deviations: [
     'Each worker signs for the clients that it runs. The workers send each other their public keys, in place of a trusted third party.',
+    'Worker 0 runs the server and some clients in separate threads. These clients send the same masked messages as all others.',
     'Key agreement uses X25519 instead of P-256, and the sum is always modulo 2³².',
     'If lost workers leave fewer than t clients, the other workers repeat the round with new keys.',
   ],

@@ -40,7 +40,7 @@ function asCentralised(what: string, source: string, system: string, { systemOpt
     isCounted: true,
     figures: { loss: { says: '# points less accurate than a centralised SVM', atMost: 0.3 }, steps: { says: '# iterations' } },
     async observe({ own, run }) {
-      const [exact, split] = [await run({ ...on, system, workers: 1 }), await own.run({ ...on, workers: 5, systemOptions })]
+      const [exact, split] = [await run({ ...on, system, workers: 1 }), await own.run({ ...on, workers: 4, systemOptions })]
       return { loss: (await testAccuracy(exact)) - (await testAccuracy(split)), steps: split.summary.steps }
     },
   })
@@ -133,7 +133,7 @@ export const linear: Readonly<Record<string, readonly Claim[]>> = {
       figures: { bytes: { says: '# % of the bytes of svm-dpsvm, which sends the support vectors of a kernel SVM', below: 100 } },
       async observe({ own, run }) {
         const on = { workload: 'svm/a9a', fabric: 'virtual', steps: 1000 } as const
-        const weights = await own.run({ ...on, workers: 5, systemOptions: { loss: 'hinge', l2: 100, tol: 0.01 } })
+        const weights = await own.run({ ...on, workers: 4, systemOptions: { loss: 'hinge', l2: 100, tol: 0.01 } })
         return { bytes: (100 * bytesSent(weights)) / bytesSent(await run({ ...on, system: 'svm-dpsvm', workers: 4 })) }
       },
     }),

@@ -65,7 +65,7 @@ export const svmKe = defineRoleSystem({
   evaluates:
     'the dual objective per row, summed over the classes; it converges to minus the penalised mean loss. With a kernel, that of `svm-smo`',
   bytesPerStep:
-    'for all workers together: K·(8(d+1)·(w + S + 1) + 24·(S + 1)), and w·(60 + 12S + 4w) + 20S for the tasks, with S splits and w = p − 1; also one scalar sum. With a kernel, about 12·(w + 1) + 4S per support vector replace the first term',
+    'for all workers together: K·(8(d+1)·(w + S + 1) + 24·(S + 1)), and w·(60 + 12S + 4w) + 20S for the tasks, with S splits and w = p; also one scalar sum. With a kernel, about 12·(w + 1) + 4S per support vector replace the first term',
   workloads: ['linear-svm/waveform', 'linear-svm/mnist'],
   deviations: [
     'By default, the SVM is linear, as in the abstract, and the local solver is dual coordinate descent.',
@@ -75,10 +75,11 @@ export const svmKe = defineRoleSystem({
   ],
   recovery: { fixedWorkers: 'each worker has the multipliers of its splits' },
   tuning:
-    'Rank 0 only assigns tasks, so set `splits` to the number of the other workers. More splits and a smaller `l2` need more iterations. ' +
+    'Set `splits` to the number of workers. More splits and a smaller `l2` need more iterations. ' +
     'Raise `sweeps` if the report shows that workers wait for messages. ' +
     'The options after `kernel` need a kernel function, and then replace all others except `splits`. On one machine, `svm-smo` is faster.',
   rows: 'all',
+  hasCompanion: () => true,
   epochsPerStep: ({ kernel, sweeps }) => (kernel === 'none' ? sweeps : 1),
   options: {
     ...dualOptions,

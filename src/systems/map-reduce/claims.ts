@@ -16,7 +16,7 @@ export const mapReduce: Readonly<Record<string, readonly Claim[]>> = {
       figures: { longer: { says: '# % longer', below: 50, atMost: 5 }, distance, lost: { says: '# worker was lost', atLeast: 1 } },
       async observe({ own, isControl }) {
         // As in the paper, a worker has about nine map tasks and two reduce tasks. A map task takes two operations.
-        const trial = { fabric: 'virtual', network: lan, workers: 10, systemOptions: { splits: 81, partitions: 18 } } as const
+        const trial = { fabric: 'virtual', network: lan, workers: 9, systemOptions: { splits: 81, partitions: 18 } } as const
         const lossy = await own.run({ ...trial, faults: [{ rank: isControl ? 1 : 2, kind: 'crash', afterOperations: 12 }] })
         const whole = await own.run(trial)
         const lost = lossy.ranks.filter(({ error }) => error).length
@@ -35,7 +35,7 @@ export const mapReduce: Readonly<Record<string, readonly Claim[]>> = {
       control: { name: 'no backup tasks', systemOptions: { backups: false } },
       figures: { speed: { says: 'the job is # times as fast with backup tasks', above: 1 }, distance },
       async observe({ own, run }) {
-        const trial = { fabric: 'threads', workers: 3, faults: [{ rank: 2, kind: 'slow', afterOperations: 1, factor: 30 }] } as const
+        const trial = { fabric: 'threads', workers: 2, faults: [{ rank: 1, kind: 'slow', afterOperations: 1, factor: 30 }] } as const
         const backed = await own.run({ ...trial, systemOptions: { backups: true } })
         const plain = await run({ ...trial, systemOptions: { backups: false } })
         return { speed: plain.metrics.at(-1)!.time / backed.metrics.at(-1)!.time, distance: learnedDistance(backed, plain) }

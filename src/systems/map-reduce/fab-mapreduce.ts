@@ -29,7 +29,7 @@ export const fabMapReduce = defineRoleSystem({
   maxStaleness: '0',
   evaluates: 'the number of different words so far',
   bytesPerStep:
-    '((p−1)(32 + 4M + 4R) + 20M + 12R + 8MR + W) / p for M splits and R partitions; W has 8 bytes plus those of the word for each pair and each output',
+    '(p(32 + 4M + 4R) + 20M + 12R + 8MR + W) / p for M splits and R partitions; W has 8 bytes plus those of the word for each pair and each output',
   faultOutcome: 3,
   workloads: ['word-count/shakespeare'],
   deviations: [
@@ -38,13 +38,13 @@ export const fabMapReduce = defineRoleSystem({
     'Backup tasks are an option. With `backups`, the master stores the pairs, so that no reducer waits for a straggler.',
     'A long text is counted in several jobs, whose counts the master adds up. It can save a checkpoint after each job.',
   ],
-  tuning:
-    'Rank 0 only assigns tasks, so two workers are no faster than one. More `splits` balance the load, but the combiner then saves less. Set `backups` if some machines may be slow.',
+  tuning: 'More `splits` balance the load, but the combiner then saves less. Set `backups` if some machines may be slow.',
   rows: 'splits',
   mayLose: true,
+  hasCompanion: () => true,
   options: {
     splits: option.integer({ default: 16, min: 1, max: 4096, doc: 'M, number of map tasks in a job' }),
-    partitions: option.integer({ default: 0, min: 0, max: 4096, doc: 'R, number of reduce tasks; 0: one per worker besides the master' }),
+    partitions: option.integer({ default: 0, min: 0, max: 4096, doc: 'R, number of reduce tasks; 0: one per worker' }),
     combine: option.boolean({ default: true, doc: 'add up the counts of a split before the shuffle' }),
     jobBytes: option.integer({ default: 2 ** 24, min: 1, max: 2 ** 28, doc: 'bytes of the text in one job, which is one step' }),
     backups,

@@ -87,7 +87,7 @@ export const recommendation: Readonly<Record<string, readonly Claim[]>> = {
       figures: { two: { says: '2 mappers are # times as fast as one', above: 1 }, eight: { says: '8 are # times as fast as 2', above: 1 } },
       async observe(bench) {
         const trial = { rows: 20_000, systemOptions: { jobs: 2000 } }
-        return { two: await speedUp(bench, { ...trial, workers: 3 }, 2), eight: await speedUp(bench, { ...trial, workers: 9 }, 3) }
+        return { two: await speedUp(bench, { ...trial, workers: 2 }), eight: await speedUp(bench, { ...trial, workers: 8 }, 2) }
       },
     }),
   ],

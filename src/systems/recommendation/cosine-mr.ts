@@ -47,11 +47,11 @@ export const cosineMr = defineRoleSystem({
     'The lists of the terms are sent to all mappers. A join in the reducers would shuffle one product per term, applicant and job.',
     'The profiles of the paper are not public, so the workload generates profiles of 30 professions.',
   ],
-  tuning:
-    'Rank 0 is the master, so two workers are no faster than one. Lower `maxDf` to save time, because common terms cause most products.',
+  tuning: 'Lower `maxDf` to save time, because common terms cause most products.',
   rows: 'splits',
   takesSparse: true,
   mayLose: true,
+  hasCompanion: () => true,
   options: {
     jobs: option.integer({ default: 0, min: 0, doc: 'number of first rows that are jobs; 0: recommend other rows to every row' }),
     count: option.integer({ default: 10, min: 1, doc: 'N, number of recommendations per applicant' }),

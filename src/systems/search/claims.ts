@@ -88,8 +88,8 @@ const beatsRandom = (text: string) => [findsBetter(text, 'an SVM', 20, random(20
 const atRandom: Parameters<typeof lowestBranin>[0] = (space, _observed, _pending, rng) => suggestRandom(space, rng)
 const onBranin = { baseline: 'random search', control: { name: 'random search' }, seeds: 20 }
 
-/** A small search whose times are simulated. Rank 0 only assigns trials. */
-const simulated = { fabric: 'virtual', workers: 2, rows: 1200 } as const
+/** A small search whose times are simulated. */
+const simulated = { fabric: 'virtual', workers: 1, rows: 1200 } as const
 
 /** The time at which a search first reached `loss`, or infinity if it never did. */
 function secondsTo(loss: number, { metrics }: Tried): number {
@@ -163,7 +163,7 @@ export const search: Readonly<Record<string, readonly Claim[]>> = {
       seeds: 5,
       figures: { gain: { says: 'the held-out log loss is # % lower than that of the best single model', above: 0 } },
       async observe({ run, isControl }) {
-        const { learned } = await run({ workers: 3, rows: 2000, systemOptions: { trials: 12, heldOutFolds: 2 } })
+        const { learned } = await run({ workers: 2, rows: 2000, systemOptions: { trials: 12, heldOutFolds: 2 } })
         const { ensemble, single } = (decodeJson(learned['outcome'].values) as { heldOut: Record<'ensemble' | 'single', number> }).heldOut
         return { gain: 100 - 100 * ((isControl ? single : ensemble) / single) }
       },
@@ -175,12 +175,12 @@ export const search: Readonly<Record<string, readonly Claim[]>> = {
       source: 'abstract',
       setup: '1,000 configurations of an MLP on generated waveforms, 8 workers',
       baseline: 'the same search by one worker; we require 80 % of a linear speed-up',
-      control: { name: 'one worker', workers: 2 },
+      control: { name: 'one worker', workers: 1 },
       seeds: 5,
       figures: { speedUp: { says: '# times as fast as one worker to its best loss', above: 1, atLeast: 6.4 } },
       async observe({ own, run }) {
         const trial = { ...simulated, steps: 3000, systemOptions: { trials: 1000 } }
-        const [one, eight] = [await run(trial), await own.run({ ...trial, workers: 9 })]
+        const [one, eight] = [await run(trial), await own.run({ ...trial, workers: 8 })]
         return { speedUp: secondsTo(finalScore(one), one) / secondsTo(finalScore(one), eight) }
       },
     }),

@@ -23,7 +23,7 @@ const smo = { system: 'svm-smo', workers: 1 } as const
 const againstSmo = { source: 'abstract', baseline: 'svm-smo on one worker', control: { name: 'svm-smo', ...smo } }
 const digits = { workload: 'svm/mnist', workers: 1 } as const
 const onDigits = { ...againstSmo, setup: '10,000 MNIST digits on one worker' }
-const mappers = { ...digits, rows: 5000, fabric: 'virtual', workers: 5 } as const
+const mappers = { ...digits, rows: 5000, fabric: 'virtual', workers: 4 } as const
 const onMappers = { ...againstSmo, setup: '5,000 MNIST digits on 4 mappers' }
 
 const localSvrs = { fabric: 'virtual' } as const

@@ -40,7 +40,7 @@ export const svmMrsmo = defineRoleSystem({
   rung: 'bit',
   evaluates: 'the dual objective, summed over the SVMs of all splits',
   bytesPerStep:
-    'once, for all workers together: 24 per coefficient, 32·(S + 1) per pair of classes, and w·(48 + 12S + 4w) + 20S for the tasks, with S splits and w = p − 1',
+    'once, for all workers together: 24 per coefficient, 32·(S + 1) per pair of classes, and w·(48 + 12S + 4w) + 20S for the tasks, with S splits and w = p',
   lacks: ['maxIter'],
   faultOutcome: 3,
   workloads: ['svm/waveform', 'svm/mnist'],
@@ -51,10 +51,11 @@ export const svmMrsmo = defineRoleSystem({
     'Every worker reads all labels. The mappers send row numbers, and the master reads the support vectors itself.',
   ],
   tuning:
-    'Rank 0 only assigns tasks, so set `splits` to at least the number of the other workers. ' +
+    'Set `splits` to at least the number of workers. ' +
     'More splits train faster, but the model is less accurate and has more support vectors. With many classes, set `sameSplits` to save memory.',
   rows: 'splits',
   mayLose: true,
+  hasCompanion: () => true,
   takesWeights: true,
   takesSparse: true,
   options: {

@@ -288,8 +288,8 @@ export const trees: Readonly<Record<string, readonly Claim[]>> = {
         ohsumed: { says: '# times on Ohsumed', above: 1 },
       },
       observe: async (bench) => ({
-        reuters: await speedUp(bench, { workload: 'boosting/reuters', workers: 5 }, 2),
-        ohsumed: await speedUp(bench, { workload: 'boosting/ohsumed', workers: 5 }, 2),
+        reuters: await speedUp(bench, { workload: 'boosting/reuters', workers: 4 }),
+        ohsumed: await speedUp(bench, { workload: 'boosting/ohsumed', workers: 4 }),
       }),
     }),
     {

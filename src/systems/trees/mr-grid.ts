@@ -52,7 +52,7 @@ export const boostMrGrid = defineRoleSystem({
   rung: 'bit',
   evaluates: 'the mean training error of the categories so far, each against the rest',
   bytesPerStep:
-    '(32 + 56T)/p for a classifier of T stumps, plus (d + 64 + 16(p−1))/p to assign it, if every worker gets a category; once before, about 4d for the statistics',
+    '(32 + 56T)/p for a classifier of T stumps, plus (d + 64 + 16p)/p to assign it, if every worker gets a category; once before, about 4d for the statistics',
   faultOutcome: 3,
   workloads: ['boosting/reuters', 'boosting/ohsumed', 'boosting/waveform'],
   deviations: [
@@ -61,9 +61,10 @@ export const boostMrGrid = defineRoleSystem({
     'The weak classifiers are stumps with the least weighted error.',
   ],
   tuning:
-    'Rank 0 is only the master, so use one worker more than there are cores. Workers beyond one per category stay idle. Raise `rounds` if the error is high, and `minDocuments` to save time. If the index is too large for one worker, set `parallel` to `terms`, which sends the weights of all rows in every round.',
+    'Workers beyond one per category stay idle. Raise `rounds` if the error is high, and `minDocuments` to save time. If the index is too large for one worker, set `parallel` to `terms`, which sends the weights of all rows in every round.',
   rows: 'splits',
   mayLose: true,
+  hasCompanion: () => true,
   takesSparse: true,
   takesWeights: true,
   options: {

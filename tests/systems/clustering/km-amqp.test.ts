@@ -10,6 +10,7 @@ import { hasMpi } from '../../contracts/built.ts'
 import { type RabbitMq, skipsRabbitMq, startRabbitMq } from '../../rabbitmq.ts'
 import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
+import { plainAmqp } from '../../without-companion.ts'
 import { bytesExcept, bytesIn } from '../traffic.ts'
 import { longTask } from './long-task.ts'
 
@@ -29,7 +30,10 @@ const whole = await run('none')
 
 describe('without a broker', () => {
   it('delivers the task of a lost worker again, even if no worker is left', async () => {
-    const [one, all] = [await run('none', { faults: [crash(1, 6)] }), await run('none', { faults: [crash(1, 6), crash(2, 10)] })]
+    const [one, all] = [
+      await run('none', { faults: [crash(1, 6)] }),
+      await run('none', { system: plainAmqp, faults: [crash(1, 6), crash(2, 10)] }),
+    ]
     expect([redelivered(whole), redelivered(one), redelivered(all)]).toEqual([0, 1, 2])
     expect([resultOf(one), resultOf(all)]).toEqual([resultOf(whole), resultOf(whole)])
   })
@@ -91,7 +95,11 @@ describe.skipIf(skipsRabbitMq)('with RabbitMQ', slow, () => {
     ['threads', [1]],
     ['threads', [1, 2]],
   ] as const)('gets the tasks of killed workers again, on %s without ranks %j', async (fabric, ranks) => {
-    const result = await run(rabbit.url, { fabric, faults: ranks.map((rank) => crash(rank, 3)) })
+    const result = await run(rabbit.url, {
+      system: ranks.length > 1 ? plainAmqp : 'km-amqp',
+      fabric,
+      faults: ranks.map((rank) => crash(rank, 3)),
+    })
     expect(redelivered(result)).toBeGreaterThanOrEqual(1)
     expect(redelivered(result)).toBeLessThanOrEqual(ranks.length)
     expect(resultOf(result)).toEqual(resultOf(whole))

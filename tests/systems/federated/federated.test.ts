@@ -76,7 +76,7 @@ describe('fl-secagg', () => {
 
   describe('with a worker that is lost', slow, () => {
     const lose = (afterOperations: number, options: object, fabric: 'virtual' | 'threads' = 'virtual') =>
-      run('fl-secagg', options, { ...oneRound, fabric, workers: 4, faults: [{ rank: 3, kind: 'crash', afterOperations }] })
+      run('fl-secagg', options, { ...oneRound, fabric, workers: 3, faults: [{ rank: 2, kind: 'crash', afterOperations }] })
 
     it('ends with all updates or without its two clients, at whichever operation it is lost', async () => {
       const all = await run('fl-secagg', {}, oneRound)

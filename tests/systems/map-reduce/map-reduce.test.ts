@@ -40,6 +40,25 @@ it('gives the same outputs whenever two workers are lost', slow, async () => {
   expect(bothPhases, 'runs that repeated a map task and a reduce task').toBeGreaterThan(0)
 })
 
+describe('a large broadcast', () => {
+  const systemOptions = { padding: 50_000 }
+
+  it('leaves the master once, and each other worker at most twice', async () => {
+    const { state, traffic } = await runSystem({ ...spec, workers: 12, systemOptions })
+    expect(state['values']!.values).toEqual(right)
+    const copies = Array.from({ length: 12 }, () => 0)
+    for (const { from, bytes } of traffic.links) copies[from]! += Math.floor(bytes / systemOptions.padding) / rounds
+    expect([copies[0], Math.max(...copies)]).toEqual([1, 2])
+  })
+
+  it('arrives whenever two workers that relay it are lost', slow, async () => {
+    for (let after = 1; after < 9; after++) {
+      const faults = [crash(7, after), crash(6, 1 + ((3 * after) % 8))]
+      expect((await runSystem({ ...spec, workers: 8, systemOptions, faults })).state['values']!.values).toEqual(right)
+    }
+  })
+})
+
 it.runIf(hasMpi())('runs on mpi', slow, async () => {
   expect((await runSystem({ ...spec, workers: 3, fabric: 'mpi' })).state['values']!.values).toEqual(right)
 })

@@ -89,8 +89,9 @@ it.runIf(hasMpi()).each([
   { system: 'fab-mapreduce', rowsOf: textRows, share: 1, systemOptions: {} },
   { system: 'ar-pfp', rowsOf: countRows, share: 0.2, systemOptions: { minSupport: 0.3 } },
   { system: 'rec-cosine-mr', rowsOf: countRows, share: 0.2, systemOptions: { jobs: 10 } },
-  { system: 'boost-mr-grid', rowsOf: countRows, share: 0.8, systemOptions: { rounds: 1 } },
-  { system: 'svm-mrsmo', rowsOf: countRows, share: 0.2, systemOptions: { kernel: 'linear' } },
+  // Both processes map. With these options, they together hold one index, or a quarter of the rows.
+  { system: 'boost-mr-grid', rowsOf: countRows, share: 0.8, systemOptions: { rounds: 1, parallel: 'terms' } },
+  { system: 'svm-mrsmo', rowsOf: countRows, share: 0.2, systemOptions: { kernel: 'linear', splits: 8 } },
 ])('two processes of $system hold less than 1.5 copies of the rows', slow, async ({ rowsOf, share, ...spec }) => {
   using _ = useOwnProcesses()
   const bytesFor = async (rows: number) => {

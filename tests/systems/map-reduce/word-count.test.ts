@@ -29,14 +29,15 @@ it.each([
   [true, 1, bytesOf(right.keys())],
 ])('sends the bytes of its formula, with combine %s', async (combine, splits, pairs) => {
   const out = folder()
-  await countWords(text, { fabric: 'virtual', workers: 4, out, systemOptions: { combine, splits } })
+  await countWords(text, { fabric: 'virtual', workers: 3, out, systemOptions: { combine, splits } })
   const job = { splits, partitions: 3, broadcast: 4, pairs, outputs: bytesOf(right.keys()) }
   expect(messageBytes(readRun(out))).toBe(mapReduceBytes(4, [job]))
 })
 
 it('does not send many pairs from a worker to itself', async () => {
   const out = folder()
-  const counts = await countWords('the '.repeat(9000), { fabric: 'virtual', workers: 2, out, systemOptions: { combine: false, splits: 1 } })
+  const systemOptions = { combine: false, splits: 1, partitions: 1 }
+  const counts = await countWords('the '.repeat(9000), { fabric: 'virtual', workers: 2, out, systemOptions })
   expect(counts.get('the')).toBe(9000)
   expect(messageBytes(readRun(out))).toBeLessThan(200)
 })
@@ -45,7 +46,7 @@ it('gives the same counts if the threads of a mapper and a reducer are killed', 
   // Operation 3 of a worker reports its first map task. Operation 9 is part of the shuffle, even if the worker has taken over a second task.
   const out = folder()
   const faults = [crash(1, 3), crash(3, 9)]
-  expect(await countWords(text, { fabric: 'threads', workers: 5, systemOptions: { splits: 4 }, faults, out })).toEqual(right)
+  expect(await countWords(text, { fabric: 'threads', workers: 4, systemOptions: { splits: 4 }, faults, out })).toEqual(right)
   expect(readRun(out).ranks.flatMap(({ rank, error }) => (error ? [rank] : []))).toEqual([1, 3])
 })
 

@@ -13,7 +13,7 @@ const golden = JSON.parse(readFileSync(new URL('../../golden/similar-texts.json'
   Record<'items' | 'queries', readonly string[]> & Record<(typeof similarities)[number], readonly (readonly number[])[]>
 >
 const { items, queries } = golden
-const how = { queries, count: 6, fabric: 'virtual', workers: 3 } as const
+const how = { queries, count: 6, fabric: 'virtual', workers: 2 } as const
 
 it.each(similarities)('%s equals scikit-learn', slowExcept(0), async (similarity) => {
   const expected = golden[similarity].map((row) =>

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { data, type Dataset, fit as learn, type FitRun, type FitSpec, LinearSVC, SVC, SVR } from '../../../dist/index.js'
 import { deciderOf, machineFrom } from '../../../dist/systems/svm/parts/kernel-machine.js'
 import { slow } from '../../slow.ts'
+import { plainKe } from '../../without-companion.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { resumedFit } from '../resumed-fit.ts'
 import { messageBytes, summedBytes } from '../traffic.ts'
@@ -125,7 +126,7 @@ describe('svm-mrsmo', () => {
   })
 
   it('sends the bytes of its formula', async () => {
-    const [splits, w, pairs] = [4, 2, 3]
+    const [splits, w, pairs] = [4, 3, 3]
     const run = await learn(on('svm-mrsmo', three))
     const coefficients = valuesOf(run, 'coef').filter((coef) => coef !== 0).length
     expect(messageBytes(run)).toBe(24 * coefficients + 32 * (splits + 1) * pairs + w * (48 + 12 * splits + 4 * w) + 20 * splits)
@@ -149,7 +150,7 @@ describe('svm-ke', () => {
   })
 
   it('sends the bytes of its formula, whatever the number of rows', async () => {
-    const [splits, w, classes, weights] = [4, 2, 3, 8 * 22]
+    const [splits, w, classes, weights] = [4, 3, 3, 8 * 22]
     const perStep = classes * (weights * (w + splits + 1) + 24 * (splits + 1)) + w * (60 + 12 * splits + 4 * w) + 20 * splits
     for (const rows of [three, data.take(three, 50)]) {
       const run = await learn({ ...on('svm-ke', rows), maxSteps: 3 })
@@ -167,6 +168,12 @@ describe('svm-ke', () => {
     const [central, split] = [await learn(on('svm-smo', rows, options, 1)), await learn(on('svm-ke', rows, { ...options, splits }))]
     expect(scoreOf(split) / scoreOf(central)).toBeCloseTo(1, 4)
     for (const [at, b] of valuesOf(split, 'intercept').entries()) expect(b).toBeCloseTo(valuesOf(central, 'intercept')[at]!, 2)
+  })
+
+  it('resumes a checkpoint of a version without companions', async () => {
+    const [out, spec] = [join(folder, 'plain'), { ...on('svm-ke', two), maxSteps: 3 }]
+    await learn({ ...spec, system: plainKe, maxSteps: 1, out })
+    expect((await learn({ ...spec, resume: out })).state).toEqual((await learn(spec)).state)
   })
 
   it('resumes a linear run although a workload sets options of the kernel', async () => {

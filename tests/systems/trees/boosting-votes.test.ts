@@ -193,13 +193,13 @@ describe('boost-mr-grid', () => {
   })
 
   it('sends the classifiers, but no documents', async () => {
-    const [T, d, p] = [5, 24, 3]
+    const [T, d, p] = [5, 24, 2]
     const digits = await data.load('led-24', { rows: 200, testRows: 0 })
     const [two, six] = [
-      await learn('boost-mr-grid', digits, { systemOptions, maxSteps: 2 }),
-      await learn('boost-mr-grid', digits, { systemOptions }),
+      await learn('boost-mr-grid', digits, { systemOptions, workers: p, maxSteps: 2 }),
+      await learn('boost-mr-grid', digits, { systemOptions, workers: p }),
     ]
-    expect(bytesOf(six) - bytesOf(two)).toBe(4 * (32 + 56 * T + d + 64 + 16 * (p - 1)))
+    expect(bytesOf(six) - bytesOf(two)).toBe(4 * (32 + 56 * T + d + 64 + 16 * p))
     expect(bytesOf(two)).toBeLessThan(2000)
   })
 

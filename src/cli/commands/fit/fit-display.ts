@@ -115,8 +115,6 @@ export class FitDisplay implements WorkflowListener, Disposable {
     const isOpen = this.#options.hostsFrom !== undefined || choosesOnHosts(this.#options)
     if (event.type === 'preflight' && isOpen) this.#workers = event.preflight.ranks
     if (event.type === 'restarted') {
-      // A search may have an extra rank that only assigns trials.
-      if (this.stage === 'search' && !isOpen) event = { ...event, workers: Math.min(event.workers, searchWorkers(this.#options)) }
       this.#workers = event.workers
       // The next bar of a search has the new title.
       if (this.stage === 'search') this.close()

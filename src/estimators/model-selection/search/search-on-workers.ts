@@ -9,7 +9,6 @@ import { recipeOf } from '../../recipe.ts'
 import { fromPlain, toPlain } from '../../registry.ts'
 import type { Candidate, Space } from '../../../systems/search/parts/space.ts'
 import { fit } from '../../../run/fit.ts'
-import type { SpreadOptions } from '../../../run/options/spec.ts'
 import { workersFor, workersOf } from '../../../run/launch/spread.ts'
 import { type SearchSetup, searchHistory } from '../../../systems/search/parts/define-search.ts'
 import type { Fold } from '../folds.ts'
@@ -42,12 +41,6 @@ export function setupOf({ model, spaces, scorers, errorScore, how, ...job }: Sea
   }
 }
 
-/** The ranks of a search. Rank 0 only assigns trials and needs no core, so it is added, unless hosts or processes fix their number. */
-export function searchRanks(how: SpreadOptions): number {
-  const workers = workersOf(how)
-  return workers + Number(workers > 1 && how.fabric !== 'hybrid' && (how.hosts ?? how.hostsFrom ?? how.mpirunArgs) === undefined)
-}
-
 /** Replaces `auto` with the number for ten candidates, unless the candidates depend on the order in which trials finish. */
 export function withSearchWorkers(job: SearchJob): SearchJob {
   const { how, system, folds, data } = job
@@ -60,7 +53,7 @@ export async function searchOnWorkers({ system, systemOptions, seed, ...job }: S
   const { groups: _, ...how } = job.how
   // A pipeline prepares the columns itself, so `fit` must not warn that they are used as they were read.
   const data = job.model instanceof Pipeline ? changeDataset(job.data, { assumed: undefined }) : job.data
-  const spec = { ...how, system, systemOptions, data, seed, ...workersFor(how, searchRanks(how)), maxSteps: 1e7, input: { ...setup } }
+  const spec = { ...how, system, systemOptions, data, seed, ...workersFor(how, workersOf(how)), maxSteps: 1e7, input: { ...setup } }
   using _encoders = needEncoders(recipeEncoders([setup.model, setup.space]))
   const run = await fit(spec, how)
   if (run.summary.status !== 'done') throwIfAborted(how.signal)

@@ -31,6 +31,9 @@ export interface Aggregation {
 
 type Sent = Visit & { readonly w: F32 }
 
+/** While one client is late, the server keeps this many bytes of later updates, or two for each rank. Then it starts no further client. */
+const earlyBytes = 2 ** 26
+
 /** The server gives each client to the next free worker, and receives its update. */
 export const plainAggregation: Aggregation = {
   server(site, clients) {
@@ -39,8 +42,19 @@ export const plainAggregation: Aggregation = {
     const pool = new Pool<Sent, Update>({ ...site, journal }, { retries: 2, run: (sent) => clients.update(sent, sent.w) })
     return {
       *sum(visits, w) {
-        const updates = yield* pool.all(visits.map(({ k, round, epochs }) => ({ k, round, epochs, w })))
-        return updates && totalOf(updates, w.length)
+        const total = new OrderedTotal(w.length)
+        const mostOpen = Math.max(2 * site.worldSize, earlyBytes / w.byteLength)
+        let started = 0
+        const isDone = yield* pool.run({
+          next() {
+            if (started === visits.length) return undefined
+            if (started - total.numAdded >= mostOpen) return 'wait'
+            const { k, round, epochs } = visits[started++]
+            return { k, round, epochs, w }
+          },
+          done: (_, update, number) => total.add(number, update),
+        })
+        return isDone ? total : undefined
       },
       close: () => pool.close(),
     }
@@ -48,13 +62,28 @@ export const plainAggregation: Aggregation = {
   host: (site, clients) => runTasks<Sent, Update>(site, (sent) => clients.update(sent, sent.w)),
 }
 
-/** Sums in the order of the clients, not of their arrival. */
-export function totalOf(updates: readonly Update[], length: number): Total {
-  const total = { change: new Float64Array(length), weight: 0, loss: 0 }
-  for (const { change, weight, loss } of updates) {
-    for (let i = 0; i < length; i++) total.change[i] += weight * change[i]
-    total.weight += weight
-    total.loss += weight * loss
+/** Adds updates in the order of the clients, so that the sum does not depend on the workers. It keeps only those that arrive early. */
+export class OrderedTotal implements Total {
+  readonly change: F64
+  weight = 0
+  loss = 0
+  numAdded = 0
+  readonly #early = new Map<number, Update>()
+
+  constructor(length: number) {
+    this.change = new Float64Array(length)
   }
-  return total
+
+  /** @param number - The position of the client in its round */
+  add(number: number, update: Update): void {
+    const sum = this.change
+    this.#early.set(number, update)
+    while (this.#early.has(this.numAdded)) {
+      const { change, weight, loss } = this.#early.get(this.numAdded)!
+      this.#early.delete(this.numAdded++)
+      for (let i = 0; i < sum.length; i++) sum[i] += weight * change[i]
+      this.weight += weight
+      this.loss += weight * loss
+    }
+  }
 }

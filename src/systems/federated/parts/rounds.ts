@@ -127,12 +127,13 @@ function bytesPerStep({ n, p, options }: RunShape): number {
   const settings = settingsOf(options)
   const m = numSending(settings)
   if (p === 1) return 0
-  return (settings.secure ? m * (n + 420 * m + 116) + Math.min(m, p - 1) * (n + 20 * m + 100) : 2 * m * n) / p
+  return (settings.secure ? m * (n + 420 * m + 116) + Math.min(m, p) * (n + 20 * m + 100) : 2 * m * n) / p
 }
 
 const code: RoleCode<FederatedMemory> = {
   metric: { name: 'loss of the clients', better: 'lower' },
   mayLose: true,
+  hasCompanion: () => true,
   outboxBytes: 2 ** 23,
   rows: 'all',
   epochsPerStep(options) {

@@ -11,7 +11,7 @@ import { maskingStages, mostMaskingClients } from '../../../engine/privacy/maski
 import { meetSigners, Signers } from '../../../engine/privacy/signers.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { defineMessages } from '../../../engine/roles/typed-messages.ts'
-import { type Aggregation, type PlannedVisit, type Total, totalOf } from './aggregation.ts'
+import { type Aggregation, OrderedTotal, type PlannedVisit, type Total } from './aggregation.ts'
 import type { Clients, Update, Visit } from './clients.ts'
 import { isPrivate, numSending, type Settings, settingsOf } from './federated-options.ts'
 
@@ -37,7 +37,7 @@ export const secureAggregation: Aggregation = {
     const liveHosts = () => (site.worldSize === 1 ? [0] : site.ranksOf('host').filter((rank) => !site.lost.has(rank)))
     return {
       *sum(planned, w) {
-        if (planned.length === 0) return totalOf([], w.length)
+        if (planned.length === 0) return new OrderedTotal(w.length)
         const t = thresholdOf(planned.length, settings)
         // If lost workers took too many clients with them, the others repeat the round with new keys.
         for (let hosts = liveHosts(); hosts.length > 0; hosts = liveHosts()) {

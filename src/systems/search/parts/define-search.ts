@@ -1,4 +1,4 @@
-/** Makes a system from a search strategy. Rank 0 runs the search, and the other workers run its trials as tasks of a pool. */
+/** Makes a system from a search strategy. Rank 0 runs the search, and the other ranks run its trials as tasks of a pool. */
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { decodeJson, encodeJson } from '../../shared/json-bytes.ts'
 import type { Recipe } from '../../shared/recipe.ts'
@@ -43,6 +43,7 @@ export const withSearcher = {
   rung: 'metric',
   faultOutcome: 3,
   mayLose: true,
+  hasCompanion: () => true,
   rows: 'all',
   roleOf: (rank: number) => (rank === 0 ? 'searcher' : 'worker'),
 } as const

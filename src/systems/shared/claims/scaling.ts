@@ -14,4 +14,4 @@ export async function speedUp(bench: SeededBench, trial: Trial, fewer = 1): Prom
 }
 
 export const oneWorker = { baseline: 'one worker', control: { name: 'one worker', workers: 1 } } as const
-export const oneMapper = { baseline: 'the master and one mapper', control: { name: 'one mapper', workers: 2 } } as const
+export const oneMapper = { baseline: 'one mapper', control: { name: 'one mapper', workers: 1 } } as const
