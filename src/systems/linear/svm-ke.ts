@@ -65,7 +65,7 @@ export const svmKe = defineRoleSystem({
   evaluates:
     'the dual objective per row, summed over the classes; it converges to minus the penalised mean loss. With a kernel, that of `svm-smo`',
   bytesPerStep:
-    'for all workers together: K·(8(d+1)·(w + S + 1) + 24·(S + 1)), and w·(60 + 12S + 4w) + 20S for the tasks, with S splits and w = p; also one scalar sum. With a kernel, about 12·(w + 1) + 4S per support vector replace the first term',
+    'for all workers together: K·(8(d+1)·(w + S + 1) + 24·(S + 1)), and w·(48 + 4S + 4R) + R·(12 + 8S) + 20S for the tasks, with S splits, w = p and R = min(K, p); also one scalar sum. With a kernel, about 12·(w + 1) + 4S per support vector replace the first term',
   workloads: ['linear-svm/waveform', 'linear-svm/mnist'],
   deviations: [
     'By default, the SVM is linear, as in the abstract, and the local solver is dual coordinate descent.',
@@ -104,6 +104,7 @@ export const svmKe = defineRoleSystem({
 
       const { outputs } = outputsOf(site)
       const local = openSplits(site)
+      const partitions = Math.min(outputs, Math.max(1, site.worldSize - 1))
       const ofClass = (w: Float64Array, k: number): Float64Array => w.subarray(k * (d + 1), (k + 1) * (d + 1))
 
       const job = mapReduceJob({
@@ -134,7 +135,7 @@ export const svmKe = defineRoleSystem({
         const [before, falls] = progress
         const broadcast = { iteration, momentum: falls / (falls + 3), w }
         // Each job is a `mapReduce` of its own, so that the mappers can save their multipliers in between.
-        const results = yield* mapReduce(site, [job], (master) => master.run(job, { splits, broadcast, pinned: true }))
+        const results = yield* mapReduce(site, [job], (master) => master.run(job, { splits, partitions, broadcast, pinned: true }))
         let [primal, dual] = [0, 0]
         for (const [k, found] of results ?? []) {
           primal += found.primal + local.penaltyOf(ofClass(w, k))
