@@ -1,5 +1,5 @@
 /**
- * A pool of tasks: rank 0 assigns them, and the other workers run them. A task is plain data and includes its seed, so it can run again if
+ * A pool of tasks: rank 0 assigns them, and the other ranks run them. A task is plain data and includes its seed, so it can run again if
  * it fails, if its worker is lost, or if the run is interrupted.
  *
  * The decisions of rank 0 depend only on the messages that it receives, so it writes them to the journal. A resumed run replays the

@@ -87,12 +87,7 @@ export const boostMrGrid = defineRoleSystem({
       const labelsOf = (category: number) => (data.targets as Int32Array).map((own) => Number(own === category))
       /** This worker's cache of the grid, for each share of the terms that it has needed. */
       const indexes: SortedColumns[] = []
-      const indexOf = (isUsed: Uint8Array, share = 0, shares = 1) =>
-        (indexes[share] ??= new SortedColumns(
-          inBlocks(site),
-          Kind,
-          isUsed.map((used, term) => (term % shares === share ? used : 0)),
-        ))
+      const indexOf = (isUsed: Uint8Array, share = 0, shares = 1) => (indexes[share] ??= indexOfShare(site, Kind, isUsed, share, shares))
 
       const statistics = mapReduceJob({
         name: 'statistics',
@@ -132,7 +127,8 @@ export const boostMrGrid = defineRoleSystem({
         map(split, { category, current, isUsed }) {
           const index = indexOf(isUsed, split, gridSize)
           const stump = index.bestStump(current, labelsOf(category))
-          return [{ key: 0, ...stump, predicted: index.classesOf(stump, new Int32Array(n)) }]
+          const column = site.data.sparse ? stump.column : split + stump.column * gridSize
+          return [{ key: 0, ...stump, column, predicted: index.classesOf(stump, new Int32Array(n)) }]
         },
         reduce: (_, stumps) => stumps.toSorted((a, b) => b.margin - a.margin || a.column - b.column)[0],
       })
@@ -179,6 +175,24 @@ export const boostMrGrid = defineRoleSystem({
     },
   },
 })
+
+/** Indexes every `shares`-th term. Dense rows are narrowed to those terms, so that the index keeps its compact form, and numbers them from 0. */
+function indexOfShare(site: Site, Kind: ValueKind, isUsed: Uint8Array, share: number, shares: number): SortedColumns {
+  if (site.data.sparse || shares === 1) {
+    const isIndexed = isUsed.map((used, term) => (term % shares === share ? used : 0))
+    return new SortedColumns(inBlocks(site), Kind, isIndexed)
+  }
+  const ofShare = isUsed.filter((_, term) => term % shares === share)
+  const width = ofShare.length
+  const readSplit: Site['readSplit'] = (numbers) => {
+    const whole = site.readSplit(numbers)
+    const features = whole.features.slice(0, whole.rows * width)
+    for (let row = 0; row < whole.rows; row++)
+      for (let at = 0; at < width; at++) features[row * width + at] = whole.features[row * whole.width + share + at * shares]
+    return { ...whole, width, features }
+  }
+  return new SortedColumns(inBlocks({ ...site, width, readSplit }), Kind, ofShare)
+}
 
 /** Reads documents in small blocks, because a worker keeps only its index. Only a large index is worth reading single rows again. */
 function inBlocks({ readSplit, rows, width, data }: Site, range = { start: 0, end: rows }) {
