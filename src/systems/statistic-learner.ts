@@ -5,18 +5,18 @@
 import type { F64 } from '../base/memory/dtype.ts'
 import type { Allocate } from '../base/memory/allocate.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
-import type { RoleCode, RoleShape, Site } from '../engine/roles/role.ts'
+import type { RoleCode, RoleShape, Site, Task } from '../engine/roles/role.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
 /** The sizes that a learner needs to allocate its memory, before the rows are loaded. */
 export interface LearnerShape<O extends Options = Options, Input = object>
-  extends Pick<RoleShape<O, Input>, 'rows' | 'width' | 'worldSize' | 'options' | 'input' | 'ownRows' | 'windowRows'> {}
+  extends Pick<RoleShape<O, Input>, 'rows' | 'width' | 'worldSize' | 'options' | 'input' | 'ownRows' | 'windowRows' | 'owners'> {}
 
 /** The rows and the memory of a learner on one worker. */
 export interface LearnerContext<Memory, O extends Options = Options, Input = object>
   extends LearnerShape<O, Input>,
-    Pick<Site<Memory>, 'owners' | 'rank' | 'seed' | 'data' | 'range' | 'blocks' | 'kernels' | 'memory'> {
+    Pick<Site<Memory>, 'rank' | 'seed' | 'data' | 'range' | 'blocks' | 'kernels' | 'memory'> {
   /** Summed over all workers, in place, between `localStat` and `nextState`. */
   readonly statistic: F64
 }
@@ -24,10 +24,19 @@ export interface LearnerContext<Memory, O extends Options = Options, Input = obj
 /** The part of the Program that a step belongs to: initialising, learning, or scoring the final model. */
 export type Stage = 'setup' | 'body' | 'drain'
 
+/** The collectives for a learner that needs more than the sum of its statistic. */
+export type LearnerGroup = Pick<Site, 'sum' | 'broadcast' | 'gather' | 'gatherTo' | 'stopRequested'>
+
 /** A learner on one worker. */
 export interface Learner {
+  /** Initialises the model together with the other workers, after any `restore`. All return false if they end early for a requested stop. */
+  initialise?(group: LearnerGroup): Task<boolean>
   /** Fills `statistic` from this worker's rows. */
   localStat(stage: Stage): void
+  /** Completes `statistic` together with the other workers, before each sum. */
+  beforeSum?(group: LearnerGroup): Task
+  /** The number of leading elements of `statistic` that the next sum covers, the same on all workers (default: all). */
+  readonly summedLength?: number | undefined
   /** Updates the state from the summed statistic. Returns true when learning has ended, which must happen on all workers at once. */
   nextState(stage: Stage): boolean
   /** The current value of the metric, computed from the summed statistic. */

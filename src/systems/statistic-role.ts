@@ -3,7 +3,7 @@ import { cpuSeconds } from '../base/cpu-clock.ts'
 import { CheckpointError, ConfigError } from '../base/errors.ts'
 import { type Instruction, instructionsOf, type Program } from '../engine/program/program.ts'
 import type { Outcome, RoleCode, Site, State, Task } from '../engine/roles/role.ts'
-import type { Learner, StatisticLearner } from './statistic-learner.ts'
+import type { Learner, LearnerGroup, StatisticLearner } from './statistic-learner.ts'
 
 /** The instructions that the role executes. `exchanges` run as they do for networks. */
 const exchanges: readonly string[] = ['barrier', 'broadcast', 'send', 'recv', 'join']
@@ -43,10 +43,10 @@ function* learn(code: StatisticLearner, program: Program, site: Site): Task<Outc
   const learner = openWarm(code, site)
   if (site.resumed) restore(learner, site.resumed)
   const state = () => learner.state
-  let stops = false
-  let isInterrupted = false
-  yield* run(program.setup, 0)
   yield* site.startClock()
+  let isInterrupted = learner.initialise !== undefined && !(yield* inGroup(site, (group) => learner.initialise!(group)))
+  let stops = isInterrupted
+  yield* run(program.setup, 0)
   if (!site.resumed || site.firstStep !== site.maxSteps) yield* run(program.body, 0)
   yield* run(program.drain, 0)
   return { state: learner.state, ...(learner.ofRows && { ofRows: learner.ofRows }) }
@@ -68,12 +68,35 @@ function* learn(code: StatisticLearner, program: Program, site: Site): Task<Outc
         }
         site.advance(cpuSeconds() - from)
       } else if (each.do === 'allReduce') {
-        if (!(yield* site.sumStatistic(each.algorithm))) stops = isInterrupted = true
+        if (learner.beforeSum) yield* inGroup(site, (group) => learner.beforeSum!(group))
+        if (!(yield* site.sumStatistic(each.algorithm, learner.summedLength))) stops = isInterrupted = true
       } else if (each.do === 'report') yield* site.step(learner.score, state, 'later')
       else if (each.do === 'evaluate') site.evaluate(learner.score)
       else if (exchanges.includes(each.do)) yield* site.exchangeStatistic(each)
     }
   }
+}
+
+/** Runs a task of a learner, and states the time between its collectives as its cost on `virtual`. */
+function* inGroup<R>(site: Site, task: (group: LearnerGroup) => Task<R>): Task<R> {
+  let from = cpuSeconds()
+  const timed = <Given extends unknown[], Result>(collective: (...given: Given) => Task<Result>) =>
+    function* (...given: Given): Task<Result> {
+      site.advance(cpuSeconds() - from)
+      const result = yield* collective(...given)
+      from = cpuSeconds()
+      return result
+    }
+  const { sum, broadcast, gather, gatherTo, stopRequested } = site
+  const result = yield* task({
+    sum: timed(sum),
+    broadcast: timed(broadcast),
+    gather: timed(gather),
+    gatherTo: timed(gatherTo),
+    stopRequested,
+  })
+  site.advance(cpuSeconds() - from)
+  return result
 }
 
 /** Opens the learner after a discarded run on one per cent of the rows, so that its kernels are compiled before the clock starts. */

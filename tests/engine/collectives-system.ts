@@ -14,6 +14,7 @@ export default defineRoleSystem({
   id: 'collectives',
   module: import.meta.url,
   metric: { name: 'sum', better: 'higher' },
+  statisticLength: () => 3,
   roles: {
     *site(site) {
       const { rank } = site
@@ -42,6 +43,12 @@ export default defineRoleSystem({
         const bytes = lengths.map((length, each) => new Uint8Array(length).fill(each + 1))
         deepStrictEqual(yield* site.gather(bytes[rank] as Uint8Array), bytes)
       }
+      const ranks = new Int32Array(3).fill(rank)
+      yield* site.gatherTo(ranks, 1)
+      if (rank === 1) deepStrictEqual(ranks, Int32Array.of(0, 1, 2))
+      site.statistic.set([1, 2, 3])
+      for (const length of [1, 2]) yield* site.sumStatistic('native', length)
+      deepStrictEqual([...site.statistic], [9, 6, 3])
       return { state: { checked: { shape: [1], values: Float64Array.of(yield* site.sumOf(1)) } } }
     },
   },

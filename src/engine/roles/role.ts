@@ -129,6 +129,8 @@ export interface Sums {
   sumBlocks(values: NumericArray, into: NumericArray, lengths?: readonly number[]): Task
   /** All-gather in place: each worker has filled its own block of `values`, and receives the others. `lengths` is as in `sumBlocks`. */
   gatherBlocks(values: NumericArray, lengths?: readonly number[]): Task
+  /** Like `gatherBlocks` without `lengths`, but only the worker `root` (default: 0) receives the blocks. */
+  gatherTo(values: NumericArray, root?: number): Task
   /** Copies the values of the worker `root` (default: 0) to all others. */
   broadcast(values: NumericArray, root?: number): Task
   /** Replaces each value with its minimum over all workers. No value may be NaN. */
@@ -168,20 +170,23 @@ export interface Progress {
    * @param judged - Rank 0's loss and metric on validation or test rows, if there are any; `until.metric` uses them
    */
   step(score: number, state?: State | (() => State), judged?: Judged | 'later'): Task<boolean>
+  /** Ends a step without any message, so the run cannot stop or save here. All workers call it, and end their last step with `step`. */
+  passStep(score: number): void
   /** Makes the next `step` or `save` return false if `isDone`, so that a restart never continues a converged run. All workers pass the same value. */
   endIf(isDone: boolean): void
   /** Reports a score for the last step, if `step` was called with `'later'` or the model has changed since. Only rank 0's score counts. */
   evaluate(score: number): void
-  /** Waits for all workers and restarts the train clock. Call it before the first step, so that the setup does not count as training. */
+  /** Waits for all workers and restarts the train clock. Call it after a warm-up, but before the first message that learning needs. */
   startClock(): Task
   /** An array of {@link RoleCode.statisticLength} elements for `sumStatistic`. */
   readonly statistic: F64
   /**
    * Sums `statistic` over all workers, in place and without a copy. The same all-reduce decides whether to stop or to save, so the next `step` needs
    * no all-reduce of its own.
+   * @param length - Sums only this many leading elements (default: all)
    * @returns false if the user asked for a stop
    */
-  sumStatistic(algorithm: AllReduceAlgorithm): Task<boolean>
+  sumStatistic(algorithm: AllReduceAlgorithm, length?: number): Task<boolean>
   /** Executes an instruction that communicates, such as `broadcast` or `send`, on `statistic`. */
   exchangeStatistic(instruction: BasicInstruction): Task
   /**

@@ -9,7 +9,7 @@ import { ruleOf } from '../program/instructions/table.ts'
 import type { Program } from '../program/program.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { RoleSaver, RunStatus } from './role-saver.ts'
-import type { Progress, RoleCode, RoleShape, State, Task } from './role.ts'
+import type { Judged, Progress, RoleCode, RoleShape, State, Task } from './role.ts'
 
 /** {@link Progress}, and the parts that roles do not see. */
 interface RankProgress extends Progress {
@@ -59,6 +59,11 @@ export function siteProgress(
   let isLast = false
 
   const flags = summed.subarray(summed.length - 2)
+  const swapFlag = (flag: 0 | 1, at: number): void => {
+    const value = summed[at] as number
+    summed[at] = flags[flag] as number
+    flags[flag] = value
+  }
   /** `flags` were summed since the last step. */
   let hasAgreed = false
   let exchanging: AnyRank | undefined
@@ -79,6 +84,11 @@ export function siteProgress(
     rank.emit({ type: 'step', ...moment, steps: maxSteps, loss: score, ...(acting && { acting }) })
     if (judged !== 'later') rank.emit({ type: 'evaluation', ...moment, ...(judged ?? { split: 'train', metric: score }) })
   }
+  const passStep = (score: number, judged?: Judged | 'later'): void => {
+    clock.spendStep()
+    if (rank.rank === 0) report(steps + 1, score, judged)
+    else clock.endStep(++steps)
+  }
   const stopRequested = (): boolean => {
     interrupted ||= rank.stopRequested()
     return interrupted
@@ -90,6 +100,7 @@ export function siteProgress(
     maxSteps,
     journal: saver.journal,
     report,
+    passStep,
     stopRequested,
     saveAtNextStep: () => saver.checkpoints.request(),
     endIf(isDone) {
@@ -99,11 +110,17 @@ export function siteProgress(
       samples = count
     },
     statistic: summed.subarray(0, summed.length - 2),
-    *sumStatistic(algorithm): Task<boolean> {
+    *sumStatistic(algorithm, length = summed.length - 2): Task<boolean> {
       flags[0] = rank.stopRequested() ? 1 : 0
       flags[1] = saver.isDue ? 1 : 0
       const how = { waitsAtOnce: true, phase: 'statistic' }
-      yield* clock.collective('allReduce', () => rank.comm.start({ kind: 'allReduce', data: summed, op: 'sum', algorithm }, how))
+      // The flags must follow the summed part, so they change places with the next two elements until the sum is complete.
+      const data = length + 2 === summed.length ? summed : summed.subarray(0, length + 2)
+      swapFlag(0, length)
+      swapFlag(1, length + 1)
+      yield* clock.collective('allReduce', () => rank.comm.start({ kind: 'allReduce', data, op: 'sum', algorithm }, how))
+      swapFlag(1, length + 1)
+      swapFlag(0, length)
       // With `stopAt`, the step must still broadcast whether rank 0's metric is good enough.
       hasAgreed = stopAt === undefined
       interrupted ||= flags[0] !== 0
@@ -123,9 +140,7 @@ export function siteProgress(
       if (rank.rank === 0) rank.emit({ type: 'evaluation', split: 'train', ...momentOf(steps), metric: score })
     },
     *step(score, state, judged): Task<boolean> {
-      clock.spendStep()
-      if (rank.rank === 0) report(steps + 1, score, judged)
-      else clock.endStep(++steps)
+      passStep(score, judged)
       if (hasAgreed) {
         requests[0] = flags[0] === 0 ? 0 : 2
         requests[1] = flags[1] === 0 ? 0 : 1

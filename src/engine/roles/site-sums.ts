@@ -100,6 +100,14 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
       needsAllReduce(values) ? sum(values) : inParts(values, 'sum', (data) => ({ kind: 'reduce', data, op: 'sum', root })),
     broadcast: (values, root = 0) => inParts(values, 'broadcast', (data) => ({ kind: 'broadcast', data, root })),
     min: (values) => inParts(values, 'min', (data) => ({ kind: 'allReduce', data, op: 'min' })),
+    *gatherTo(values, root = 0): Task {
+      if (worldSize === 1 || values.length === 0) return
+      const into = values.byteLength > stagingBytes ? values : stagedAs(staging, values, values.length)
+      const data = blockIn(into, rank)
+      data.set(blockIn(values, rank) as never)
+      yield* together({ kind: 'gather', data, into, root }, 'gather')
+      if (rank === root && into !== values) values.set(into as never)
+    },
     *sumOf(value): Task<number> {
       const total = Float64Array.of(value)
       yield* sum(total)

@@ -65,7 +65,9 @@ export async function splitReader({ data, rows: plan }: JobRows, loaded: PlacedR
       ...loaded,
       rows: count,
       targets: copiedRows(target, numbers).values,
-      ...(weight instanceof Float64Array && { weight: new Float64Array(count).map((_, at) => weight[rowAt(at)]!) }),
+      ...(weight instanceof Float64Array && {
+        weight: numbers instanceof Int32Array ? new Float64Array(count).map((_, at) => weight[rowAt(at)]!) : weight.slice(start, end),
+      }),
       ...(only === undefined && featuresOf(numbers)),
     }
   }

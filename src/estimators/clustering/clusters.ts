@@ -101,16 +101,19 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
 
   /** Validates `k`, and converts given initial centres for the system. @param name - Name of the option for the number of clusters */
   protected startFrom(
-    init: Init,
+    init: Init | string,
     name: string,
     k: number,
     data: Dataset,
+    methods: readonly string[] = ['k-means++'],
   ): { readonly input?: { readonly initialCenters: Float32Array | Float64Array } } {
     const who = this.constructor.name
     if (!Number.isInteger(k) || k < 1 || k > data.rows)
       throw new ConfigError(`${who}: invalid ${name} — expected an integer from 1 to ${data.rows}, the number of rows, got ${k}`)
-    if (init === 'k-means++') return {}
-    if (typeof init === 'string') throw new ConfigError(`${who}: unknown init "${init}" — expected "k-means++" or the initial centres`)
+    if (typeof init === 'string') {
+      if (methods.includes(init)) return {}
+      throw new ConfigError(`${who}: unknown init "${init}" — expected "${methods.join('", "')}" or the initial centres`)
+    }
     const d = widthOf(data)
     const centers = isListOfRows(init) ? flatten(init, 'init') : storedNumbers(init, `init of ${who}`)
     if (centers.length !== k * d)

@@ -12,8 +12,11 @@ import { warn } from '../../base/warn.ts'
 export interface KMeansOptions {
   /** Number of clusters, also accepted as `nClusters` (default: 8). */
   readonly k?: number
-  /** `k-means++`, or initial centres `[k, d]` as a flat array or a list of rows (default: `k-means++`). */
-  readonly init?: Init
+  /**
+   * `k-means++`, `scalable-k-means++` for many clusters on a slow network, or initial centres `[k, d]` as a flat array or a list of rows
+   * (default: `k-means++`).
+   */
+  readonly init?: Init | 'scalable-k-means++'
   /** Maximum number of iterations (default: 300). */
   readonly maxIterations?: number
   /** Stop when the squared movement of the centres is below `tol` times the mean variance of the features (default: 1e-4). */
@@ -46,8 +49,8 @@ export class KMeans extends Clusters<KMeansOptions> {
 
   protected plan(data: Dataset): Plan {
     const { k, init, maxIterations: maxSteps, tol, seed } = this.options
-    const systemOptions = { k, tol, iterations: maxSteps, init: init === 'k-means++' ? init : 'given' }
-    return { system: 'km-lloyd', systemOptions, maxSteps, seed, ...this.startFrom(init, 'k', k, data) }
+    const systemOptions = { k, tol, iterations: maxSteps, init: typeof init === 'string' ? init : 'given' }
+    return { system: 'km-lloyd', systemOptions, maxSteps, seed, ...this.startFrom(init, 'k', k, data, ['k-means++', 'scalable-k-means++']) }
   }
 
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {

@@ -2,7 +2,7 @@ import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { DataError, DivergedError } from '../../base/errors.ts'
 import { type Factors, factorsFrom, ratingsOf } from '../../systems/recommendation/parts/factors.ts'
-import { groupRatings, startsOf } from '../../systems/recommendation/parts/ratings.ts'
+import { groupRatings, ratingsIn, startsOf } from '../../systems/recommendation/parts/ratings.ts'
 import type { I32 } from '../../base/memory/dtype.ts'
 import { rootMeanSquaredError } from '../../data/metrics/regression.ts'
 import type { Weighted } from '../../data/metrics/weights.ts'
@@ -59,14 +59,14 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
 
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const [features, targets] = [data.features.values, data.target!.values]
-    const range = { start: 0, end: data.rows }
+    const ratings = ratingsIn({ features, targets } as never, { start: 0, end: data.rows })
     const run = await super.learn(data, plan, how)
     if (run.state['items'].values.some(Number.isNaN)) {
       const fix = 'scale the ratings to about 1 to 5, or lower the learning rate'
       throw new DivergedError(`${this.constructor.name}: the fit diverged — expected finite factors, got NaN (${fix})`)
     }
-    const all = startsOf({ features, targets } as never, range, 0, run.state['users'].shape[0])
-    const { starts, other } = groupRatings({ features, targets } as never, range, 0, all)
+    const [all] = startsOf(ratings, run.state['users'].shape[0], 0)
+    const { starts, other } = groupRatings(ratings, 0, all)
     const vector = (values: Int32Array) => ({ shape: [values.length], values: values as I32 })
     return { ...run, state: { ...run.state, ratedStarts: vector(starts), rated: vector(other) } }
   }

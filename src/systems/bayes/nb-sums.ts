@@ -15,7 +15,7 @@ import { partsOf, visibleRows } from '../../engine/rows/row-window.ts'
  */
 export const nbSums = defineRoleSystem({
   id: 'nb-sums',
-  title: 'Naive Bayes by one all-reduce',
+  title: 'Naive Bayes from sums',
   family: 'bayes',
   module: import.meta.url,
   learns: 'naive-bayes',
@@ -31,10 +31,12 @@ export const nbSums = defineRoleSystem({
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the mean log-probability of a row in its class',
-  bytesPerStep: 'c(d + p(d+1))·8·2(p−1)/p for c classes, once',
+  bytesPerStep: 'c(d + 2(d+1))·8·2(p−1)/p for c classes, once',
   faultOutcome: 2,
   workloads: ['bayes/mnist', 'bayes/waveform'],
-  deviations: ['Each worker computes variances about its own means, and these are then merged.'],
+  deviations: [
+    'Each worker computes variances about its own means, and these are then merged. More than two workers first agree on the means.',
+  ],
   tuning: 'There is little to tune. `smoothing` matters if a class has few rows, or if a column is constant within a class.',
   replicated: true,
   takesWeights: true,

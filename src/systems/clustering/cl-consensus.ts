@@ -15,7 +15,7 @@ import { seedOnAllRows } from './parts/seed-centres.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import { permutation } from '../../base/rng.ts'
 import { defineRecord, type RecordOf } from '../../engine/roles/records.ts'
-import type { Outcome, RoleShape, Site, Task } from '../../engine/roles/role.ts'
+import type { Outcome, RoleShape, Site } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import type { PlacedRows } from '../../engine/rows/batch-source.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
@@ -108,11 +108,11 @@ export const clConsensus = defineRoleSystem({
           samples.push(clusterSample(site, first))
           for (let from = 1; from < count; from++) samples.push(yield* receive('sample', from))
         } else if (rank < count) yield* send(0, 'sample', clusterSample(site, first + rank))
-        for (let h = first; h < first + count && goesOn; h++) {
-          goesOn = yield* site.step(samples[h]?.inertia, () => samplesTable.toState(samples.slice(0, h + 1)))
-        }
+        const last = first + count - 1
+        for (let h = first; h < last; h++) site.passStep(samples[h]?.inertia)
+        goesOn = yield* site.step(samples[last]?.inertia, () => samplesTable.toState(samples))
       }
-      return rank === 0 ? yield* consensusOf(site, samples) : {}
+      return rank === 0 ? consensusOf(site, samples) : {}
     },
   },
 })
@@ -168,7 +168,7 @@ function clusterSample(site: ConsensusSite, h: number): Sample {
 const pairingStream = 6
 
 /** Combines the samples into the final clusters. */
-function* consensusOf(site: ConsensusSite, samples: readonly Sample[]): Task<Outcome> {
+function consensusOf(site: ConsensusSite, samples: readonly Sample[]): Outcome {
   const { data, rows: n, options } = site
   const counts = triedCounts(options)
   const clusteringsAt = (i: number): Uint8Array[] => samples.map(({ byK }) => byK[i].labels)
@@ -177,7 +177,7 @@ function* consensusOf(site: ConsensusSite, samples: readonly Sample[]): Task<Out
   const ambiguity = Float64Array.from(matrices, (M) => M.ambiguity())
   const best = ambiguity.lastIndexOf(Math.min(...ambiguity))
   const [k, M] = [counts[best], matrices[best]]
-  const { children } = yield* averageLinkage(site, paired.length, (i, j) => 1 - M.consensus(i, j))
+  const { children } = averageLinkage(paired.length, (i, j) => 1 - M.consensus(i, j))
   const labels = M.extend(cutDendrogram(children, k), k, n)
 
   const means = new LocalMeans(site, site.memory.means, k)

@@ -101,7 +101,7 @@ export const clfCluster = defineRoleSystem({
       for (let i = 1, pair = 0; i < M; i++)
         for (let j = 0; j < i; j++) distances[i * M + j] = distances[j * M + i] = counts[pair++] / (site.rows - all[i].rows - all[j].rows)
 
-      const { children } = yield* averageLinkage(site, M, (i, j) => distances[i * M + j])
+      const { children } = averageLinkage(M, (i, j) => distances[i * M + j])
       const best = bestCut(children, distances, k)
       const clusters = k === 1 || (k === 0 && best.silhouette < leastSilhouette) ? new Int32Array(M) : best.clusters
       const state = treeClustersState({ column, databases, trees, clusters, distances })

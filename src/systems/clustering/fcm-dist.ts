@@ -3,7 +3,7 @@ import type { F64 } from '../../base/memory/dtype.ts'
 import { warn } from '../../base/warn.ts'
 import { upTo } from '../../base/up-to.ts'
 import { addFuzzily } from '../../base/kernels/fuzzy.ts'
-import { type Start, startingCentres } from './parts/starting-centres.ts'
+import { type Start, startsFor } from './parts/starting-centres.ts'
 import { nearRows } from '../shared/near-rows.ts'
 import type { RoleShape, State } from '../../engine/roles/role.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
@@ -63,6 +63,7 @@ export const fcmDist = defineRoleSystem({
   ],
   tuning:
     'Raise `fuzziness` if clusters overlap. Lower it for data with many columns, or all centres collapse into one point. ' +
+    'On the 784 columns of MNIST, 1.1 was the best of 1.05, 1.1 and 1.2, with 5,000 rows and the seed 100. ' +
     'The index counts clusters that overlap as one. If `k=auto` chooses `maxK`, raise it.',
   replicated: true,
   takesWeights: true,
@@ -96,10 +97,10 @@ export const fcmDist = defineRoleSystem({
       const shift = ({ origin }: Start, at: number): number => origin[at % d] + data.shift
       const restored = isAuto ? savedCandidates.fromState(resumed) : []
       const candidates: Candidate[] = []
-      for (const [number, k] of clusterCounts(site).entries()) {
-        const start = yield* startingCentres(site, k, isAuto ? 'greedy' : 'plain')
+      const ks = clusterCounts(site)
+      for (const [number, start] of (yield* startsFor(site, ks, isAuto ? 'greedy' : 'plain')).entries()) {
         if (resumed && !isAuto) start.centres.set((resumed['centers'].values as F64).map((value, at) => value - shift(start, at)))
-        candidates.push(Object.assign({ ...start, k, objective: 0, index: 0, moved: Number.MAX_VALUE }, restored[number]))
+        candidates.push(Object.assign({ ...start, k: ks[number], objective: 0, index: 0, moved: Number.MAX_VALUE }, restored[number]))
       }
 
       /** Writes the sums, the counts and the objective of this worker's rows into the statistic, from `offset` on. */
@@ -141,7 +142,7 @@ export const fcmDist = defineRoleSystem({
       }
       const problem = isAuto ? 'centres coincide for every k, so the choice means nothing' : 'some centres coincide'
       if (site.rank === 0 && (isAuto ? best().index : xieBeni(best(), d, weight)) > collapsed)
-        warn(`fcm-dist: ${problem} (try fuzziness=1.2, or m: 1.2 in FuzzyCMeans)`)
+        warn(`fcm-dist: ${problem} (${fixForCollapse(fuzziness)})`)
       else if (site.rank === 0 && candidates.length > 1 && best() === candidates.at(-1))
         warn(`fcm-dist: k=auto chose ${best().k}, the most clusters that it tried (raise maxK, or lower the fuzziness m)`)
       if (isAuto) site.addToSummary({ clusters: best().k })
@@ -150,6 +151,12 @@ export const fcmDist = defineRoleSystem({
     },
   },
 })
+
+/** The advice must name a lower fuzziness than the one that has failed. */
+function fixForCollapse(fuzziness: number): string {
+  const lower = [1.1, 1.02].find((each) => each < fuzziness)
+  return lower ? `try fuzziness=${lower}, or m: ${lower} in FuzzyCMeans` : 'use fewer clusters'
+}
 
 /** The numbers of clusters to fit. @throws {ConfigError} if `maxK` or initial centres contradict `k` */
 function clusterCounts({ rows, input, options: { k, maxK } }: RoleShape<{ k: number | 'auto'; maxK: number }>): number[] {

@@ -1,7 +1,6 @@
-import { ConfigError, DataError } from '../../base/errors.ts'
-import { type Dendrogram, dendrogramOf } from './parts/dendrogram.ts'
+import { ConfigError } from '../../base/errors.ts'
+import { type Dendrogram, dendrogramOf, type Merges, requireMeasured, roomForMerges } from './parts/dendrogram.ts'
 import {
-  type Found,
   layOutLinks,
   type Linkage,
   linkageNames,
@@ -10,11 +9,11 @@ import {
   spanningLinks,
   storesPairs,
   wardLinks,
-  winsTie,
+  type LinkMemory,
 } from './parts/linkages.ts'
 import { type Metric, metricNames, pointsOf, widthOfPoints } from './parts/points.ts'
 import { linksByDistance, storedLinks } from './parts/stored-links.ts'
-import type { F64 } from '../../base/memory/dtype.ts'
+import { followManyChains } from './parts/many-chains.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -23,10 +22,10 @@ import { clusteringSystem } from './parts/clustering-system.ts'
 /**
  * Use this system for a hierarchy of clusters, which you can cut at any number of clusters or at any distance.
  *
- *   follow    append the nearest cluster of the chain's last one     each worker among its clusters; one all-reduce of 2p numbers
- *   merge     the last two, if each is the other's nearest           on every worker
+ *   follow    append the nearest cluster of a chain's last one     each worker among its clusters; two minimums for up to 128 chains
+ *   merge     the last two, if each is the other's nearest         on every worker
  *
- * Single linkage grows a minimum spanning tree instead, with the same search.
+ * Single linkage grows a minimum spanning tree instead, one row at a time.
  */
 export const hacChain = defineRoleSystem({
   ...clusteringSystem,
@@ -43,12 +42,14 @@ export const hacChain = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the mean distance of a merge',
-  bytesPerStep: 'at most 3n·2p·8·2(p−1)/p, once',
+  bytesPerStep: 'about 3n·12·2(p−1)/p, once; 16n(p−1) for single linkage; none if rank 0 searches alone',
   workloads: ['hac/blobs'],
   deviations: [
-    'Complete and average linkage store the distances between all pairs, as does Ward’s linkage for few rows. Rank 0 then searches alone.',
+    'Complete and average linkage store the distances between all pairs, as does Ward’s linkage for few rows. Rank 0 then searches alone, as it does for single linkage on a small table.',
+    'Ward’s linkage follows many chains at once, and merges all their reciprocal nearest neighbours in one round.',
   ],
-  tuning: 'The time grows with rows² × columns. The workers synchronise at every search, so they help only if rows × columns is large.',
+  tuning:
+    'The time grows with rows² × columns. With single linkage, the workers synchronise for every row, so they help only if rows × columns is large.',
   rows: 'all',
   replicated: true,
   options: {
@@ -58,22 +59,25 @@ export const hacChain = defineRoleSystem({
   metric: { name: 'merge distance', better: 'lower' },
   layOut({ rows, width, worldSize, options: { linkage, distance } }, allocate) {
     requireLinkable('hac-chain', linkage, distance, rows, width)
-    return layOutLinks(storesPairs(linkage, rows, width) ? rows : Math.ceil(rows / worldSize), widthOfPoints(width, distance), allocate)
+    return layOutLinks(searchesAlone(linkage, rows, width) ? rows : Math.ceil(rows / worldSize), widthOfPoints(width, distance), allocate)
   },
   roles: {
     *site(site) {
       if (site.firstStep > 0) return { state: site.resumed! }
-      const { rows, memory, options } = site
-      const { linkage, distance } = options
-      const points = pointsOf(site.data, distance)
+      const { rank, rows } = site
+      const { linkage, distance } = site.options
+      const isAlone = searchesAlone(linkage, rows, site.width)
       const merges = roomForMerges(rows)
-      if (linkage === 'single') yield* growTree(site, spanningLinks(points, memory, site), merges)
-      else if (!storesPairs(linkage, rows, site.width)) yield* followChains(site, wardLinks(points, memory, site), merges)
-      else yield* followChains(site, site.rank === 0 ? storedLinks(points, memory, linkage) : noLinks, merges)
+      if (!isAlone || rank === 0) yield* findMerges(isAlone ? { ...site, worldSize: 1 } : site, linkage, distance, merges)
+      if (isAlone) yield* waitForFirst(site)
+      site.endIf(true)
+      if (rank > 0) {
+        yield* site.step(0, {})
+        return {}
+      }
       // scikit-learn orders the two nodes of a merge, except in its own code for single linkage, which has no cosine distance.
       const { children, distances } = dendrogramOf(merges.rows, merges.distances, linkage !== 'single' || distance === 'cosine')
       const state = { children: { shape: [rows - 1, 2], values: children }, distances: { shape: [rows - 1], values: distances } }
-      site.endIf(true)
       yield* site.step(distances.reduce((a, b) => a + b, 0) / (rows - 1), state)
       return { state }
     },
@@ -98,60 +102,53 @@ export function requireLinkable(who: string, linkage: Linkage, metric: Metric, r
 }
 
 /** Average linkage of `count` items with any distance, on the calling worker alone. @param distance - Is called with b < a */
-export function* averageLinkage({ sum }: Workers, count: number, distance: (a: number, b: number) => number): Task<Dendrogram> {
+export function averageLinkage(count: number, distance: (a: number, b: number) => number): Dendrogram {
   const merges = roomForMerges(count)
-  yield* followChains({ rank: 0, worldSize: 1, sum }, linksByDistance(count, distance, 'average'), merges)
+  followChain(linksByDistance(count, distance, 'average'), merges)
   return dendrogramOf(merges.rows, merges.distances, true)
 }
 
-/** The merges in the order in which they are found: a row from each of the two clusters, and their distance. */
-const roomForMerges = (count: number) => ({ rows: new Int32Array(2 * (count - 1)), distances: new Float64Array(count - 1) })
-type Merges = ReturnType<typeof roomForMerges>
+/** Up to this many values in a table, one search takes no longer than a collective. */
+const fewValues = 2 ** 15
 
-/** The view of a worker without clusters. */
-const noLinks: Links = {
-  nearest(_cluster, _preferred, found) {
-    found.distance = Number.POSITIVE_INFINITY
-  },
-  merge: () => undefined,
+function searchesAlone(linkage: Linkage, rows: number, width: number): boolean {
+  return linkage === 'single' ? rows * width <= fewValues : storesPairs(linkage, rows, width)
 }
 
-type Workers = Pick<Site, 'rank' | 'worldSize' | 'sum'>
-
-/** Replaces what this worker has found by the nearest cluster of all workers. @param all - Two numbers for each worker */
-function* agree({ rank, sum }: Workers, found: Found, preferred: number, all: F64): Task {
-  all.fill(0)
-  all[2 * rank] = found.cluster
-  all[2 * rank + 1] = found.distance
-  yield* sum(all)
-  for (let at = 0; at < all.length; at += 2) {
-    if (all[at + 1] > found.distance || (all[at + 1] === found.distance && !winsTie(all[at], found.cluster, preferred))) continue
-    found.cluster = all[at]
-    found.distance = all[at + 1]
-  }
+function* findMerges(site: Site<LinkMemory>, linkage: Linkage, metric: Metric, merges: Merges): Task {
+  const points = pointsOf(site.data, metric)
+  if (linkage === 'single') yield* growTree(site, spanningLinks(points, site.memory, site), merges)
+  else if (storesPairs(linkage, site.rows, site.width)) followChain(storedLinks(points, site.memory, linkage), merges)
+  else yield* followManyChains(site, wardLinks(points, site.memory, site), merges)
 }
 
-function requireMeasured({ distance }: Found): void {
-  if (!Number.isFinite(distance))
-    throw new DataError(
-      `hac-chain: rows cannot be compared — expected distances that fit into float64, got ${distance} (scale the columns)`,
-    )
+/** A collective could time out during a long search of rank 0. So the others wait for a message, which they pass down a binary tree. */
+function* waitForFirst({ rank, worldSize, send, receive }: Site): Task {
+  if (rank > 0) yield* receive()
+  for (const child of [2 * rank + 1, 2 * rank + 2]) if (child < worldSize) yield* send(child, 0, new Uint8Array(0))
 }
 
-function* growTree(workers: Workers, links: Pick<Links, 'nearest'>, { rows, distances }: Merges): Task {
-  const [found, all] = [{ cluster: 0, distance: 0 }, new Float64Array(2 * workers.worldSize)]
+function* growTree({ rank, worldSize, gatherBlocks }: Site, links: Pick<Links, 'nearest'>, { rows, distances }: Merges): Task {
+  const [found, all] = [{ cluster: 0, distance: 0 }, new Float64Array(2 * worldSize)]
   for (let merge = 0; merge < distances.length; merge++) {
     rows[2 * merge] = found.cluster
     links.nearest(found.cluster, -1, found)
-    if (workers.worldSize > 1) yield* agree(workers, found, -1, all)
-    requireMeasured(found)
+    all[2 * rank] = found.cluster
+    all[2 * rank + 1] = found.distance
+    if (worldSize > 1) yield* gatherBlocks(all)
+    for (let at = 0; at < all.length; at += 2) {
+      if (all[at + 1] > found.distance || (all[at + 1] === found.distance && all[at] >= found.cluster)) continue
+      found.cluster = all[at]
+      found.distance = all[at + 1]
+    }
+    requireMeasured(found.distance)
     rows[2 * merge + 1] = found.cluster
     distances[merge] = found.distance
   }
 }
 
-function* followChains(workers: Workers, links: Links, { rows, distances }: Merges): Task {
-  const [found, all] = [{ cluster: 0, distance: 0 }, new Float64Array(2 * workers.worldSize)]
+function followChain(links: Links, { rows, distances }: Merges): void {
+  const found = { cluster: 0, distance: 0 }
   const isGone = new Uint8Array(distances.length + 1)
   const chain: number[] = []
   for (let merge = 0, first = 0; merge < distances.length; ) {
@@ -160,8 +157,7 @@ function* followChains(workers: Workers, links: Links, { rows, distances }: Merg
     const last = chain[chain.length - 1]
     const previous = chain.length > 1 ? chain[chain.length - 2] : -1
     links.nearest(last, previous, found)
-    if (workers.worldSize > 1) yield* agree(workers, found, previous, all)
-    requireMeasured(found)
+    requireMeasured(found.distance)
     if (found.cluster !== previous) {
       // Rounding in a merge can lead the chain back into itself. It then starts again.
       if (chain.includes(found.cluster)) chain.length = 0

@@ -1,7 +1,7 @@
 import { allReduceOption, chooseAllReduce } from '../data-parallel/parts/all-reduce-option.ts'
 import { defineStatisticSystem, option } from '../define.ts'
 import { statisticProgram } from '../statistic-program.ts'
-import { lloydLearner, seedingSteps } from './parts/lloyd-learner.ts'
+import { lloydLearner } from './parts/lloyd-learner.ts'
 import { clusteringSystem, meansOptions } from './parts/clustering-system.ts'
 
 /**
@@ -31,21 +31,19 @@ export const kmLloyd = defineStatisticSystem({
   workloads: ['kmeans/mnist', 'kmeans/blobs'],
   deviations: [
     'k-means++ draws one candidate per centre (scikit-learn tries 2 + ln k and keeps the best).',
+    'Scalable k-means++ (Bahmani et al. 2012), also called k-means||, draws about k candidates in each of five rounds. Greedy k-means++ chooses among them.',
     'A row is reassigned only if the centres have moved by more than its margin (Hamerly 2010). This does not change the result.',
   ],
   tuning:
-    'More workers help as long as rows per worker × k × d is much larger than the k(d+1) numbers of the all-reduce. Raise `tol` to stop earlier.',
+    'More workers help as long as rows per worker × k × d is much larger than the k(d+1) numbers of the all-reduce. Raise `tol` to stop earlier. ' +
+    'k-means++ synchronises the workers for every centre. With many clusters on a slow network, set `init` to `scalable-k-means++`, which computes five times as many distances in a few rounds.',
   options: {
     ...meansOptions,
     untilMaxSteps: option.boolean({ default: false, doc: 'run all iterations, even if no row changes its cluster' }),
-    init: option.choice(['k-means++', 'given'], { default: 'k-means++', doc: 'how the initial centres are chosen' }),
+    init: option.choice(['k-means++', 'scalable-k-means++', 'given'], { default: 'k-means++', doc: 'how the initial centres are chosen' }),
     allReduce: allReduceOption,
   },
-  build: ({ maxSteps, reproducible }, { k, tol, init, allReduce }) =>
-    statisticProgram(chooseAllReduce(allReduce, reproducible), {
-      maxSteps,
-      setupSteps: seedingSteps(k, tol, init === 'given'),
-      lastLook: true,
-    }),
+  build: ({ maxSteps, reproducible }, { allReduce }) =>
+    statisticProgram(chooseAllReduce(allReduce, reproducible), { maxSteps, lastLook: true }),
   learner: lloydLearner,
 })

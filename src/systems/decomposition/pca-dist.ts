@@ -25,8 +25,9 @@ export const pcaDist = defineRoleSystem({
   },
   reveals: 'sums',
   evaluates: 'the fraction of the variance that the components explain',
-  bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p, once',
+  bytesPerStep: '(d(d+1)/2 + 2(d+1))·8·2(p−1)/p, once',
   deviations: [
+    'More than two workers first agree on the mean, with two small all-reduces.',
     'The covariance matrix contains the squares of the singular values, so values below 1e-8 of the largest are lost to rounding.',
     'If you request a fixed number of components for many float32 rows, ONNX Runtime multiplies blocks of rows in float32. Singular values below 1e-4 of the largest are then lost, and the covariance matrix agrees to eight digits for any number of workers.',
   ],

@@ -1,5 +1,6 @@
 import { asComponents, componentsFrom, findDirections, keptShare, stateOfComponents } from './parts/components.ts'
 import { layOutEigen } from './parts/symmetric-eigen.ts'
+import type { F64 } from '../../base/memory/dtype.ts'
 import { layOutScatter, scatterOfAll } from '../shared/moments/scatter.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
@@ -9,7 +10,7 @@ import { componentsSystem } from './parts/decomposition-system.ts'
  * Use this system for PCA of rows that arrive in batches, like IncrementalPCA in scikit-learn.
  *
  *   for every batch B of n_B rows, after n earlier rows:
- *     S = V·Σ²·Vᵀ + Σ_B (x − m_B)(x − m_B)ᵀ + n·n_B/(n + n_B)·(m − m_B)(m − m_B)ᵀ      one all-reduce
+ *     S = V·Σ²·Vᵀ + Σ_B (x − m_B)(x − m_B)ᵀ + n·n_B/(n + n_B)·(m − m_B)(m − m_B)ᵀ      the owner of B broadcasts its sums
  *     V, Σ² ← the largest eigenvectors and eigenvalues of S
  */
 export const pcaIncremental = defineRoleSystem({
@@ -25,7 +26,7 @@ export const pcaIncremental = defineRoleSystem({
     year: 2008,
   },
   evaluates: 'the fraction of the variance that the components explain, in the batches so far',
-  bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p',
+  bytesPerStep: 'about (d+1)(d+2)/2·8·(p−1)/p; twice as much for a batch with rows of several workers',
   deviations: [
     'The d × d matrix S is stored, which limits the data to a few thousand columns. The paper decomposes a matrix of the rows of a batch.',
   ],
@@ -52,7 +53,9 @@ export const pcaIncremental = defineRoleSystem({
       for (let batch = site.firstStep, goesOn = batch < Math.min(site.maxSteps, batches); goesOn; ) {
         const [first, last] = [batch * size, batch + 1 === batches ? rows : (batch + 1) * size]
         const own = { start: ownPlace(first), end: ownPlace(last) }
-        const { weight, mean } = yield* scatterOfAll(site, memory.rows, own, matrix)
+        const owner = site.blocks.findIndex(({ start, end }) => start <= first && last <= end)
+        const fromOwner = owner < 0 ? undefined : (statistic: F64) => site.broadcast(statistic, owner)
+        const { weight, mean } = yield* scatterOfAll(site, memory.rows, own, matrix, 'all', fromOwner)
         let spread = 0
         for (let j = 0; j < d; j++) spread += matrix[j * d + j]
         const all = { weight: weight + (before?.weight ?? 0), mean }

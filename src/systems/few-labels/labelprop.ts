@@ -1,4 +1,5 @@
 import { blockRange } from '../../base/block-range.ts'
+import { countOf } from '../../data/rows/row-numbers.ts'
 import { unlabelled } from '../../data/rows/unlabelled.ts'
 import { DataError } from '../../base/errors.ts'
 import { hideLabels, labelsPerClass } from './parts/hide-labels.ts'
@@ -35,7 +36,7 @@ export const labelprop = defineRoleSystem({
   },
   rung: '1e-9',
   evaluates: 'the accuracy on the hidden labels; without `labelsPerClass`, the mean probability of the likeliest class',
-  bytesPerStep: '16·r·c·(p−1)/p for r rows and c classes',
+  bytesPerStep: '8·r·c·(p−1)/p for r rows and c classes',
   workloads: ['labelprop/pendigits', 'labelprop/waveform'],
   deviations: ['The graph of `knn` is not symmetric, as in scikit-learn. So a row gets labels only from its own neighbours.'],
   tuning: 'If labels do not reach all rows, raise `neighbours` or lower `gamma`. Raise `alpha` to let labels flow further.',
@@ -50,7 +51,7 @@ export const labelprop = defineRoleSystem({
     labelsPerClass,
   },
   metric: { name: 'score', better: 'higher' },
-  statisticLength: ({ rows, classes, worldSize }) => (worldSize > 1 ? rows * classes + 1 : 0),
+  statisticLength: () => 1,
   layOut({ options, rows, worldSize, width, classes }, allocate) {
     if (classes === 0) throw new DataError('ssl-labelprop: the rows have no classes — expected a class for some rows')
     const graph = layOutGraph(options, rows, Math.ceil(rows / worldSize), width, allocate)
@@ -83,23 +84,18 @@ export const labelprop = defineRoleSystem({
       }
       for (let row = 0; row < n; row++) scales[row] = scales[row] > 0 ? scales[row] ** -0.5 : 1
 
+      const lengths = site.blocks.map((_, rank) => K * countOf(blockRange(n, site.worldSize, rank)))
       let score = 0
       for (let step = site.firstStep; step < site.maxSteps; step++) {
         if (spreads) scaleRows(F, K, scales, factor)
         W.multiply()
         if (spreads) spread(next, K, start, end, labels, scales, α)
         else propagate(next, K, start, end, labels)
-        let change = changeUpTo(tol, F.subarray(start * K, end * K), own)
-        if (site.worldSize > 1) {
-          // The other workers' rows are 0, so the sum is exact.
-          statistic.fill(0, 0, start * K).fill(0, end * K)
-          statistic.set(own, start * K)
-          statistic[n * K] = change
-          yield* site.sumStatistic(ownAllReduce(site.reproducible))
-          change = statistic[n * K]
-          F.set(statistic.subarray(0, n * K))
-        } else F.set(next)
-        const hasConverged = change < tol
+        statistic[0] = changeUpTo(tol, F.subarray(start * K, end * K), own)
+        F.set(own, start * K)
+        yield* site.gatherBlocks(F, lengths)
+        yield* site.sumStatistic(ownAllReduce(site.reproducible))
+        const hasConverged = statistic[0] < tol
         const isScored = step < scoreEvery || step % scoreEvery === 0 || step + 1 === site.maxSteps || hasConverged
         if (isScored && site.rank === 0) score = scoreOf(F, K, labels, data.targets)
         site.endIf(hasConverged)

@@ -3,7 +3,7 @@ import { packAboutMean, solveNormalEquations } from './parts/normal-equations.ts
 import type { Learner, LearnerShape, StatisticLearner } from '../statistic-learner.ts'
 import { DataError } from '../../base/errors.ts'
 import { gramScratchBytes } from '../../base/kernels/scratch.ts'
-import { aboutMean, aboutZero } from '../shared/moments/about-zero.ts'
+import { MomentSum, slotsOf } from '../shared/moments/moment-sum.ts'
 import { copyFloats } from '../shared/float-rows.ts'
 import { option, defineStatisticSystem } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from '../data-parallel/parts/all-reduce-option.ts'
@@ -23,15 +23,15 @@ const layOut = ({ width: d }: LearnerShape, allocate: Allocate) => ({
   blockTargets: allocate('float64', blockRows, 'targets of a block'),
 })
 
-/** The statistic is the packed upper triangle of the (d+1)² products about the local mean, then the weight and the mean of each worker. */
+/** The statistic is the {@link MomentSum} of [x, y]. */
 const learner: StatisticLearner<ReturnType<typeof layOut>> = {
   metric: { name: 'rmse', better: 'lower' },
   rows: 'own',
   takesWeights: true,
   takesPasses: 'ordered',
-  statisticLength: ({ width: d, worldSize }) => ((d + 1) * (d + 2)) / 2 + worldSize * (d + 2),
+  statisticLength: ({ width: d, ...workers }) => ((d + 1) * (d + 2)) / 2 + slotsOf(workers) * (d + 2),
   layOut,
-  open({ data, range, blocks, rank, kernels, memory, statistic, options, width: d, owners }): Learner {
+  open({ data, range, blocks, rank, kernels, memory, statistic, options, width: d, worldSize, owners }): Learner {
     const { features, targets, targetWidth, scale, shift } = visibleRows(data)
     const { weight: weights } = data
     if (targetWidth !== 1 || targets instanceof Int32Array) {
@@ -42,8 +42,7 @@ const learner: StatisticLearner<ReturnType<typeof layOut>> = {
     const fitIntercept = options.fitIntercept as boolean
     const coefficients = new Float64Array(d)
     const intercept = new Float64Array(1)
-    const packed = ((d + 1) * (d + 2)) / 2
-    const [products, firstSlot] = [statistic.subarray(0, packed), statistic.subarray(packed, packed + d + 2)]
+    const total = new MomentSum({ rank, worldSize, owners }, statistic, d + 1)
     let score = Number.NaN
 
     /** Writes √w·([x, y] − origin) of `count` rows to the block, and adds w·([x, y] − origin) to `sums`. */
@@ -92,11 +91,12 @@ const learner: StatisticLearner<ReturnType<typeof layOut>> = {
         memory.gram.fill(0)
         const { origin, sums } = addRows()
         packAboutMean(memory.gram, sums, weight, statistic)
-        statistic.set([weight, ...origin.map((value, j) => value + sums[j] / weight)], packed + (owners ? 0 : rank) * (d + 2))
-        if (owners) aboutZero(products, firstSlot)
+        total.groups[0].ownSlot.set([weight, ...origin.map((value, j) => value + sums[j] / weight)])
       },
+      beforeSum: ({ sum }) => total.prepare(sum),
+      summedLength: total.summed.length,
       nextState() {
-        if (owners) aboutMean(products, firstSlot)
+        total.complete()
         const solution = solveNormalEquations(statistic, d, { lambda, fitIntercept })
         coefficients.set(solution.coefficients)
         intercept[0] = solution.intercept
@@ -138,10 +138,11 @@ export const linOls = defineStatisticSystem({
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the solution',
-  bytesPerStep: '((d+1)(d+2)/2 + p(d+2))·8·2(p−1)/p, once',
+  bytesPerStep: '((d+1)(d+2)/2 + 2(d+2))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['ols/linear', 'ols/linear-small'],
   deviations: [
+    'More than two workers first agree on the mean, with two small all-reduces.',
     'The condition number of XᵀX is the square of that of X. Ill-conditioned data needs a QR decomposition, which this system does not use.',
   ],
   tuning: 'There is little to tune. Set `alpha` above 0 (ridge) if a column is nearly a linear combination of others.',

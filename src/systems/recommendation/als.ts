@@ -1,5 +1,6 @@
-import { openAlternation, shareOf, solvingCost } from './parts/alternate.ts'
+import { openAlternation, solvingCost } from './parts/alternate.ts'
 import { countRatings, type Grouped, groupRatings, startsOf, sumOfPairs } from './parts/ratings.ts'
+import { stripesOf } from './parts/shares.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { factorSystem } from './parts/factor-system.ts'
@@ -9,8 +10,8 @@ import { factorSystem } from './parts/factor-system.ts'
  *
  * If the item factors are fixed, the factors of each user solve a ridge regression, and vice versa.
  *
- *   repeat:  u ← regression on its ratings        each worker for its users;   all-reduce U
- *            v ← regression on its ratings        each worker for its items;   all-reduce V
+ *   repeat:  u ← regression on its ratings        each worker for its users;   all-gather U
+ *            v ← regression on its ratings        each worker for its items;   all-gather V
  */
 export const als = defineRoleSystem({
   ...factorSystem,
@@ -26,15 +27,16 @@ export const als = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the RMSE of the training ratings; for implicit feedback, the error is the distance from 1',
-  bytesPerStep: '4(f+1)(U+I)·2(p−1)/p for f factors, U users and I items',
+  bytesPerStep: '4(f+1)(U+I)·(p−1)/p for f factors, U users and I items',
   faultOutcome: 2,
   deviations: [
-    'The model has a global mean and biases in addition to the factors. Every worker stores all ratings, so only factors are sent.',
+    'The model has a global mean and biases in addition to the factors.',
+    'Every worker reads through all ratings at the start, and keeps only those of its users and its items. It stores all factors.',
     'For implicit feedback, each regression is approximated by three steps of conjugate gradients (Takács, Pilászy, Tikk 2011).',
   ],
   tuning:
     'If the model overfits, raise `decay` or lower `factors`. The time grows with ratings × factors², or with ratings × factors for implicit feedback.',
-  rows: 'all',
+  rows: 'splits',
   replicated: true,
   worksInKernels: true,
   options: {
@@ -50,19 +52,20 @@ export const als = defineRoleSystem({
   },
   roles: {
     *site(site) {
-      const { data, rank, worldSize: p, resumed, sum, options } = site
-      const all = { start: 0, end: site.rows }
-      const [users = 0, items = 0, total = 0, weight = 1] = countRatings({ data, range: all, width: site.width })
+      const { resumed, options } = site
+      const all = { range: { start: 0, end: site.rows }, read: site.readSplit }
+      const [users = 0, items = 0, total = 0, weight = 1] = countRatings(site, all)
       const mean = options.implicit ? 0 : total / weight
-      const [userStarts, itemStarts] = [startsOf(data, all, 0, users), startsOf(data, all, 1, items)]
-      const [ownUsers, ownItems] = [userStarts, itemStarts].map((starts) => shareOf(starts, p, rank, solvingCost(options)))
+      const [userStarts, itemStarts] = startsOf(all, users, items)
+      const [ofUsers, ofItems] = [userStarts, itemStarts].map((starts) => stripesOf(site, starts, solvingCost(options)))
       const pairsOf = (ratings: Grouped, others: number): Grouped => (options.implicit ? sumOfPairs(ratings, others) : ratings)
-      const byUser = pairsOf(groupRatings(data, all, 0, userStarts, ownUsers), items)
-      const byItem = pairsOf(groupRatings(data, all, 1, itemStarts, ownItems), users)
+      const byUser = pairsOf(groupRatings(all, 0, userStarts, ofUsers.own), items)
+      const byItem = pairsOf(groupRatings(all, 1, itemStarts, ofItems.own), users)
 
       const n = options.factors + 1
       const alternation = openAlternation(byUser, byItem, mean, options)
       const { users: U, items: V } = alternation
+      const [gatherUsers, gatherItems] = [ofUsers.gatherer(U, n), ofItems.gatherer(V, n)]
       alternation.drawItems(site.seed)
       if (resumed) U.set(resumed['users'].values as typeof U)
       if (resumed) V.set(resumed['items'].values as typeof V)
@@ -72,10 +75,10 @@ export const als = defineRoleSystem({
         mean: { shape: [1], values: Float64Array.of(mean) },
       })
       for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
-        alternation.regress('users', ownUsers)
-        yield* sum(U)
-        const squares = alternation.regress('items', ownItems)
-        yield* sum(V)
+        alternation.regress('users', ofUsers.own)
+        yield* gatherUsers()
+        const squares = alternation.regress('items', ofItems.own)
+        yield* gatherItems()
         goesOn = yield* site.step(Math.sqrt((yield* site.sumOf(squares)) / weight), state)
       }
       return { state: state() }

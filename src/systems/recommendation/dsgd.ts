@@ -6,6 +6,7 @@ import { rng } from '../../base/rng.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { gatherRows } from '../shared/gather-rows.ts'
 import { factorSystem } from './parts/factor-system.ts'
 
 const messages = defineMessages({ items: { factors: 'float32[]' } })
@@ -38,7 +39,7 @@ export const dsgd = defineRoleSystem({
   isFromAbstract: true,
   rung: 'statistical',
   evaluates: 'the RMSE of the training ratings, measured before each update',
-  bytesPerStep: '4(f+1)·I for f factors and I items with a rating; one all-reduce at the end collects all factors',
+  bytesPerStep: '4(f+1)·I for f factors and I items with a rating; an all-gather at the end collects all factors',
   recovery: { fixedWorkers: 'each worker has the factors of its users and items' },
   faultOutcome: 2,
   deviations: [
@@ -64,6 +65,8 @@ export const dsgd = defineRoleSystem({
       const { rank: j, worldSize: p, options, resumed, seed } = site
       const { factors: f, slowing, decay } = options
       const { send, receive } = messages.on(site)
+      site.advance(0)
+      yield* site.startClock()
       const ratings = yield* ratingsByItem(site)
       const blocks = new RatingBlocks(ratings, p, seed)
       const count = ratings.ofItem.reduce((sum, each) => sum + each, 0)
@@ -74,15 +77,13 @@ export const dsgd = defineRoleSystem({
         U.set(resumed['users'].values)
         V.set(resumed['block'].values)
       } else {
-        for (const user of new Set(ratings.user)) drawFactors(U, user, f, seed, 2 * user)
+        for (const user of ratings.ownUsers) drawFactors(U, user, f, seed, 2 * user)
         for (const [row, item] of blocks.items[j].entries()) drawFactors(V, row, f, seed, 2 * item + 1)
       }
       let [eta, lastLoss] = resumed?.['driver'].values ?? [options.rate, Number.NaN]
       const table = (values: Float32Array) => ({ shape: [values.length / (f + 1), f + 1], values })
       const saved = () => ({ users: table(U), block: table(V), driver: { shape: [2], values: Float64Array.of(eta, lastLoss) } }) as State
 
-      site.advance(0)
-      yield* site.startClock()
       for (let epoch = site.firstStep; epoch < site.maxSteps; epoch++) {
         const strata = Int32Array.from({ length: p }, (_, s) => s)
         site.sharedRng(1, epoch).shuffle(strata.subarray(1))
@@ -110,11 +111,10 @@ export const dsgd = defineRoleSystem({
         if (!(yield* site.step(Math.sqrt(loss), saved))) break
       }
 
-      // Each worker has zeros for the users and items of the others.
       const items = new Float32Array(ratings.items * (f + 1))
       for (const [row, item] of blocks.items[j].entries()) items.set(V.subarray(row * (f + 1), (row + 1) * (f + 1)), item * (f + 1))
-      yield* site.sum(U)
-      yield* site.sum(items)
+      yield* gatherRows(site, U, ratings.ownUsers, (user) => user * (f + 1))
+      yield* gatherRows(site, items, blocks.items[j], (item) => item * (f + 1))
       return { state: { users: table(U), items: table(items), mean: { shape: [1], values: Float64Array.of(ratings.mean) } } as State }
     },
   },

@@ -1,6 +1,6 @@
-import { forestFrom, forestMeans, GrowingForest } from './parts/forest.ts'
-import { anomalyScores, layOutIsolation, openIsolation } from './parts/isolation.ts'
-import { decodeTrees, encodeTree } from './parts/tree.ts'
+import { forestFrom, GrowingForest } from './parts/forest.ts'
+import { layOutIsolation, openIsolation } from './parts/isolation.ts'
+import { encodeTree } from './parts/tree.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { collectTrees, forestSystem } from './parts/collect-trees.ts'
 
@@ -18,8 +18,8 @@ export const adIforest = defineRoleSystem({
   learns: 'isolation',
   summary: 'Detects outliers: rows that a few random splits isolate.',
   reference: { authors: 'Liu, Ting, Zhou', title: 'Isolation forest', venue: 'ICDM', year: 2008 },
-  evaluates: 'the mean anomaly score of up to 1000 rows in the last tree',
-  bytesPerStep: '(12 + 16(L−1) + 4L + 8d)·(p−1)/p for trees with L leaves and d columns',
+  evaluates: 'the mean anomaly score of the rows that the last tree has sampled',
+  bytesPerStep: '(20 + 16(L−1) + 4L)·(p−1)/p for trees with L leaves',
   workloads: ['forest/waveform', 'kmeans/blobs'],
   deviations: ['Rows with weight 0 are never sampled. Other weights have no effect.'],
   tuning:
@@ -34,24 +34,24 @@ export const adIforest = defineRoleSystem({
     layOutIsolation(Math.min(rows, options.samples), { width: columnsOf(width, options), featureDtype }, allocate),
   roles: {
     *grower(site) {
-      const { rank, firstStep, maxSteps, width: d, rows: n, options, data } = site
+      const { rank, width: d, rows: n, options, data } = site
       // Rows with weight 0 are never sampled, so they must not count for the expected depth.
       const samples = Math.min(data.weight?.filter((weight) => weight > 0).length ?? n, options.samples)
       const grow = openIsolation(site, samples, columnsOf(d, options))
       const learned = new GrowingForest(d, rank === 0 && site.resumed ? forestFrom(site.resumed) : undefined)
-      const trees = collectTrees(site, (t) => ({ tree: encodeTree(grow(t)), gains: new Float64Array(d) }))
-      const some = Float64Array.from(data.features.subarray(0, Math.min(n, 1000) * d), (value) => value * data.scale + data.shift)
       const state = () => ({ ...learned.state, samples: { shape: [1], values: Float64Array.of(samples) } })
-      let score = 0.5
-      for (let t = firstStep, goesOn = t < maxSteps; goesOn; t++) {
-        const next = yield* trees(t)
-        if (next) {
-          learned.add(next.tree, next.gains)
-          const own = anomalyScores(forestMeans({ trees: decodeTrees(next.tree) }, some, d), samples)
-          score = own.reduce((a, b) => a + b, 0) / own.length
-        }
-        goesOn = yield* site.step(score, state)
-      }
+      const noGains = new Float64Array(0)
+      yield* collectTrees(site, {
+        grow(t) {
+          const { tree, score } = grow(t)
+          return [encodeTree(tree), Float64Array.of(score)]
+        },
+        add(_, tree, [score]) {
+          learned.add(tree, noGains)
+          return score
+        },
+        state,
+      })
       return { state: state() }
     },
   },

@@ -65,18 +65,25 @@ export const rfDist = defineRoleSystem({
   layOutShared: (shape, allocate) => layOutForest(shape, allocate, shape.options.leaves, true),
   roles: {
     *grower(site) {
-      const { rank, worldSize: p, firstStep, maxSteps, width: d } = site
+      const { rank, worldSize: p, maxSteps, width: d } = site
       const forest = yield* openForest(site as never)
       const before = site.resumed && forestFrom(site.resumed)
       for (const [t, tree] of before?.trees.entries() ?? []) if (t % p === rank) forest.count(t, tree)
       const learned = new GrowingForest(d, rank === 0 ? before : undefined)
       learned.centre = forest.centre
-      const trees = collectTrees(site, (t) => forest.grow(t))
-      for (let t = firstStep, goesOn = t < maxSteps; goesOn; t++) {
-        const next = yield* trees(t)
-        if (next) learned.add(next.tree, next.gains, maxSteps - t - 1)
-        goesOn = yield* site.step(forest.error(), () => learned.state)
-      }
+      let error = 1
+      yield* collectTrees(site, {
+        grow(t) {
+          const { tree, gains } = forest.grow(t)
+          if (rank === 0) error = forest.error()
+          return [tree, gains]
+        },
+        add(t, tree, gains) {
+          learned.add(tree, gains, maxSteps - t - 1)
+          return error
+        },
+        state: () => learned.state,
+      })
       if (site.options.scoreAll) learned.error = yield* forest.errorOfAll()
       return { state: learned.state }
     },

@@ -80,3 +80,9 @@ export function tileDistances(tile: usize, tiles: usize, query: usize, queries: 
       if (root) for (let at = to; at < to + TILE_BYTES; at += 16) v128.store(at, f64x2.sqrt(v128.load(at)))
     }
 }
+
+// Returns the first tile of [first, end) that has a point within the squared distance `limit`, or else `end`. `into` receives its 16 squares.
+export function nextNearTile(tiles: usize, first: usize, end: usize, query: usize, d: usize, limit: f64, into: usize): usize {
+  while (first < end && measure(2, tiles + first * d * TILE_BYTES, query, d, 2, limit, into) == 0) first++
+  return first
+}

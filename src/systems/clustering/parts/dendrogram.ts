@@ -1,3 +1,4 @@
+import { DataError } from '../../../base/errors.ts'
 import type { F64, I32 } from '../../../base/memory/dtype.ts'
 
 /** The merges of n rows, by ascending distance. Node i is row i if i < n, and otherwise the result of merge i − n. */
@@ -5,6 +6,18 @@ export interface Dendrogram {
   /** The two nodes of each merge, `[n − 1, 2]`. */
   readonly children: I32
   readonly distances: F64
+}
+
+/** The merges in the order in which they are found: a row from each of the two clusters, and their distance. */
+export const roomForMerges = (count: number) => ({ rows: new Int32Array(2 * (count - 1)), distances: new Float64Array(count - 1) })
+export type Merges = ReturnType<typeof roomForMerges>
+
+/** @throws {DataError} if the distance of a nearest cluster has overflowed */
+export function requireMeasured(distance: number): void {
+  if (!Number.isFinite(distance))
+    throw new DataError(
+      `hac-chain: rows cannot be compared — expected distances that fit into float64, got ${distance} (scale the columns)`,
+    )
 }
 
 /**

@@ -1,7 +1,8 @@
 /** The distances between clusters while they are merged. A cluster is named by its last row, and each worker searches its own clusters. */
+import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import { inWholeTiles, placeInTiles, tileDistances, tilePoints } from '../../../base/kernels/tiles.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
-import type { F64 } from '../../../base/memory/dtype.ts'
+import type { F64, I32 } from '../../../base/memory/dtype.ts'
 import type { Site } from '../../../engine/roles/role.ts'
 import { copyPoint, type Points } from './points.ts'
 
@@ -22,6 +23,15 @@ export interface Links {
   nearest(cluster: number, preferred: number, found: Found): void
   /** Merges the cluster `gone` into `kept`. */
   merge(gone: number, kept: number): void
+}
+
+/** Like {@link Links}, for many searches at once. */
+export interface BatchLinks extends Pick<Links, 'merge'> {
+  /**
+   * Finds the nearest of this worker's clusters for each of `clusters`. Its key is the XOR of both numbers, and the lowest key wins a tie.
+   * So equal rows form many pairs, instead of all choosing the same row.
+   */
+  search(clusters: readonly number[], distances: F64, keys: I32): void
 }
 
 /** The most rows whose distances are stored. They need 3.6 GB. */
@@ -83,8 +93,11 @@ class OwnPoints {
   }
 }
 
+/** All searches of a batch visit this many values before the next ones, so that they stay in the cache. */
+const cachedValues = 2 ** 15
+
 /** Ward's linkage from the centres of the clusters: the distance is √(2ab / (a + b))·|centre − centre|, for the sizes a and b. */
-export function wardLinks(points: Points, memory: LinkMemory, share: Share): Links {
+export function wardLinks(points: Points, memory: LinkMemory, share: Share): BatchLinks {
   const { count, width } = points
   const { tiles, queries, into } = memory
   // Centres are relative to the first row, so that the means of timestamps keep their precision.
@@ -93,28 +106,37 @@ export function wardLinks(points: Points, memory: LinkMemory, share: Share): Lin
   const centres = new Float64Array(count * width)
   for (let point = 0; point < count; point++) copyPoint(moved, point, centres, point * width)
   const [sizes, ownSizes] = [new Float64Array(count).fill(1), new Float64Array(own.count).fill(1)]
-  const measure = tileDistances(memory, width, { power: 2, isRooted: false })
-  return {
-    nearest(cluster, preferred, found) {
-      for (let j = 0; j < width; j++) queries[j] = centres[cluster * width + j]
-      measure(own.count, 1)
-      const size = sizes[cluster]
-      // No cluster has a smaller factor than a single row, so most clusters are ruled out without a division.
-      const widening = ((size + 1) / (2 * size)) * (1 + 1e-12)
-      let least = Number.POSITIVE_INFINITY
-      let limit = least
-      let best = -1
-      for (let slot = 0, end = own.count; slot < end; slot++) {
-        if (into[slot] > limit) continue
-        const other = own.points[slot]
-        const distance = Math.sqrt(((2 * size * ownSizes[slot]) / (size + ownSizes[slot])) * into[slot])
-        if (other === cluster || distance > least || (distance === least && !winsTie(other, best, preferred))) continue
-        least = distance
-        limit = distance * distance * widening
-        best = other
+  const { nextNearTile } = exportsOn(tiles)
+  const [tilesAt, queryAt, intoAt] = addressesOf(tiles, queries, into)
+  const cachedTiles = Math.max(8, Math.floor(cachedValues / (tilePoints * width)))
+
+  /** Continues the search at place `at` of the results, in the tiles `[first, end)`. */
+  function searchTiles(cluster: number, first: number, end: number, distances: F64, keys: I32, at: number): void {
+    for (let j = 0; j < width; j++) queries[j] = centres[cluster * width + j]
+    const size = sizes[cluster]
+    // No cluster has a smaller factor than a single row, so the kernel can rule out most clusters.
+    const widening = ((size + 1) / (2 * size)) * (1 + 1e-12)
+    for (let tile = first; tile < end; tile++) {
+      const limit = distances[at] * distances[at] * widening
+      tile = nextNearTile(tilesAt, tile, end, queryAt, width, limit, intoAt)
+      if (tile === end) return
+      for (let lane = 0, slot = tile * tilePoints; lane < tilePoints && slot < own.count; lane++, slot++) {
+        if (!(into[lane] <= limit)) continue
+        const key = own.points[slot] ^ cluster
+        const distance = Math.sqrt(((2 * size * ownSizes[slot]) / (size + ownSizes[slot])) * into[lane])
+        if (key === 0 || distance > distances[at] || (distance === distances[at] && key > keys[at])) continue
+        distances[at] = distance
+        keys[at] = key
       }
-      found.cluster = best
-      found.distance = least
+    }
+  }
+
+  return {
+    search(clusters, distances, keys) {
+      distances.fill(Number.POSITIVE_INFINITY)
+      for (let first = 0, end = Math.ceil(own.count / tilePoints); first < end; first += cachedTiles)
+        for (let at = 0; at < clusters.length; at++)
+          searchTiles(clusters[at], first, Math.min(end, first + cachedTiles), distances, keys, at)
     },
     merge(gone, kept) {
       own.remove(gone, ownSizes)
@@ -128,10 +150,6 @@ export function wardLinks(points: Points, memory: LinkMemory, share: Share): Lin
     },
   }
 }
-
-/** Whether `cluster` is chosen instead of `other`, which is equally near. */
-export const winsTie = (cluster: number, other: number, preferred: number): boolean =>
-  cluster === preferred || (other !== preferred && cluster < other)
 
 /** Single linkage by Prim's algorithm. `nearest` adds a row to the spanning tree, and finds the row that is nearest to the tree. */
 export function spanningLinks(points: Points, memory: LinkMemory, share: Share): Pick<Links, 'nearest'> {

@@ -13,7 +13,7 @@ export type Seeding = 'plain' | 'greedy' | 'uniform'
 
 interface SeedRows extends Pick<Site, 'range' | 'width'> {
   readonly data: Pick<PlacedRows, 'features' | 'scale'>
-  /** The weight of each row, if the rows are few enough to need no sample (default: 1). */
+  /** The weight of each row (default: 1). With weights, all rows are used instead of a sample. */
   readonly weights?: F64 | undefined
 }
 
@@ -31,7 +31,7 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
   centres = new Float32Array(k * d) as Centres,
 ): Centres {
   const own = range.end - range.start
-  const count = Math.min(own, Math.max(mostRows, 3 * k))
+  const count = weights ? own : Math.min(own, Math.max(mostRows, 3 * k))
   const rowOf = (n: number): number => (range.start + Math.floor((n * own) / count)) * d
   const copy = (chosen: number, c: number): void => {
     for (let j = 0; j < d; j++) centres[c * d + j] = data.features[rowOf(chosen) + j] * data.scale

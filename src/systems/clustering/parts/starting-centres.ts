@@ -4,6 +4,7 @@ import { rng } from '../../../base/rng.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { setOrigin } from '../../shared/moments/origin.ts'
+import { gatherRows } from '../../shared/gather-rows.ts'
 import { nearRows } from '../../shared/near-rows.ts'
 import { drawing, type Drawn, drawStream, sampleWords } from './drawn-rows.ts'
 import type { CentresInput } from './local-means.ts'
@@ -16,7 +17,7 @@ export interface Start {
   readonly centres: F64
 }
 
-type StartingSite = Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed' | 'width' | 'rows' | 'sum'> & { readonly input: CentresInput }
+type StartingSite = Omit<Site, 'input'> & { readonly input: CentresInput }
 
 interface Sample extends Drawn {
   /** The size of the sample over all workers. */
@@ -36,7 +37,10 @@ function* sampleFor(site: StartingSite, k: number): Task<Sample> {
   if (!data.weight) return all
   const weights = new Float64Array(count)
   weights.set(data.weight.subarray(range.start, range.end), before)
-  yield* site.sum(weights)
+  yield* site.gatherBlocks(
+    weights,
+    blocks.map(({ start, end }) => end - start),
+  )
   return weights.every((weight) => weight === weights[0]) ? all : { ...all, weights }
 }
 
@@ -55,25 +59,34 @@ function readRow({ data, width: d }: StartingSite, row: number, into: F64, limit
 
 /** Takes the centres from `initialCenters`, or runs k-means++ on a sample from all workers. */
 export function* startingCentres(site: StartingSite, k: number, seeding?: Seeding): Task<Start> {
+  return (yield* startsFor(site, [k], seeding))[0]
+}
+
+/** {@link startingCentres} for several numbers of clusters, from one sample. */
+export function* startsFor(site: StartingSite, ks: readonly number[], seeding?: Seeding): Task<Start[]> {
   const { data, width: d } = site
-  const { count, places, rows, weights } = yield* sampleFor(site, k)
+  const { count, places, rows, weights } = yield* sampleFor(site, Math.max(...ks))
   const sample = new Float64Array(count * d)
   for (const [i, row] of rows.entries()) readRow(site, row, sample.subarray(places[i] * d, (places[i] + 1) * d))
-  yield* site.sum(sample)
+  yield* gatherRows(site, sample, places, (place) => place * d)
   const origin = new Float64Array(d)
   setOrigin({ features: sample, scale: 1 }, d, { start: 0, end: count }, origin)
   const given = site.input.initialCenters
-  if (given) return { origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }
+  if (given) return [{ origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }]
   const features = nearRows({ features: sample, scale: 1 }, { start: 0, end: count }, origin, new Float32Array(count * d))
   const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d, weights }
-  const centres = seedCentres(some, k, rng(site.seed, drawStream), seeding)
-  if (count < site.rows) yield* separateCentres(site, centres, origin)
-  return { origin, centres: Float64Array.from(centres) }
+  const starts: Start[] = []
+  for (const k of ks) {
+    const centres = seedCentres(some, k, rng(site.seed, drawStream), seeding)
+    if (count < site.rows) yield* separateCentres(site, centres, origin)
+    starts.push({ origin, centres: Float64Array.from(centres) })
+  }
+  return starts
 }
 
 /** Equal centres never separate. They occur if the sample has too few different rows, so each is replaced with a row that it missed. */
 function* separateCentres(site: StartingSite, centres: F32, origin: F64): Task {
-  const { data, range, blocks, rank, width: d } = site
+  const { data, range, worldSize, rank, width: d } = site
   const all = Array.from({ length: centres.length / d }, (_, c) => centres.subarray(c * d, (c + 1) * d))
   const indexOf = (point: F32 | F64): number => all.findIndex((centre) => centre.every((value, j) => value === point[j]))
   const point = new Float64Array(d)
@@ -85,12 +98,10 @@ function* separateCentres(site: StartingSite, centres: F32, origin: F64): Task {
   let row = range.start
   for (const centre of all.filter((each, c) => indexOf(each) < c)) {
     while (row < range.end && !isNew(row)) row++
-    const hasRow = new Int32Array(blocks.length)
-    hasRow[rank] = Number(row < range.end)
-    yield* site.sum(hasRow)
-    if (!hasRow.includes(1)) return
-    if (hasRow.indexOf(1) !== rank) point.fill(0)
-    yield* site.sum(point)
+    const owner = Int32Array.of(row < range.end ? rank : worldSize)
+    yield* site.min(owner)
+    if (owner[0] === worldSize) return
+    yield* site.broadcast(point, owner[0])
     centre.set(point)
   }
 }
@@ -112,7 +123,6 @@ export function* startingSparseCentres(site: StartingSite, k: number): Task<Star
     columns.set(own.columns.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]])
     values.set(own.values.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]])
   }
-  yield* site.sum(columns)
-  yield* site.sum(values)
+  for (const entries of [columns, values]) yield* gatherRows(site, entries, places, (place) => starts[place])
   return { origin, centres: seedSparseCentres({ starts, columns, values, scale: data.scale }, d, k, rng(site.seed, drawStream), weights) }
 }

@@ -28,8 +28,8 @@ export interface LeastSquares {
 }
 
 /**
- * Solves (A + λI)·w = b. The statistic contains the sum of the workers' centred products as a packed upper triangle, then the weight and
- * the mean `[d+1]` of each worker (Chan, Golub, LeVeque 1979). With an intercept, the products are centred on the global mean, so the
+ * Solves (A + λI)·w = b. The statistic contains the sum of the centred products of some parts as a packed upper triangle, then the weight and
+ * the mean `[d+1]` of each part (Chan, Golub, LeVeque 1979). With an intercept, the products are centred on the global mean, so the
  * intercept is not regularised.
  */
 export function solveNormalEquations(

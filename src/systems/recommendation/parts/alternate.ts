@@ -69,7 +69,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
       scratch.fill(0)
     },
     /**
-     * Replaces the factors of a range of users (or items) by their ridge regression on the other side's factors. The rest become 0:
+     * Replaces the factors of some ranges of users (or items) by their ridge regression on the other side's factors:
      *
      *   explicit   u = argmin Σ_i w_i (r_i − mean − b_i − [v_i, 1]·u)² + λ·Σ_i w_i·|u|²
      *   implicit   u = argmin Σ_i c_i (p_i − v_i·u)² + λ·|u|²            over all i, p_i = 1 for a rating above 0, else 0 with c_i = 1
@@ -80,9 +80,9 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
      * @see Hu, Koren, Volinsky, Collaborative filtering for implicit feedback datasets, ICDM 2008
      * @see Takács, Pilászy, Tikk, Applications of the conjugate gradient method for implicit feedback collaborative filtering, RecSys 2011
      */
-    regress(side: 'users' | 'items', { start, end }: RowRange): number {
+    regress(side: 'users' | 'items', own: readonly RowRange[]): number {
       const [{ entries, weights, table: into }, { table: from }] = side === 'users' ? [users, items] : [items, users]
-      into.fill(0, 0, start * n).fill(0, (goesAll ? start : end) * n)
+      if (goesAll) for (const { start, end } of own) into.fill(0, start * n, end * n)
       // With implicit ratings, the unrated pairs count too.
       if (implicit) wasm.sumOfFactors(from.byteOffset, from.length / n, n, base.byteOffset, scratch.byteOffset)
       if (!goesAll) {
@@ -96,11 +96,12 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
       const [starts, other, , aims] = entries
       const tables = [from.byteOffset, into.byteOffset] as const
       let squares = 0
-      for (let first = start; first < end; first += groupsOfCall) {
-        const last = Math.min(end, first + groupsOfCall)
-        solve(...entries, first, last, ...tables, n, ...how)
-        if (side === 'items') squares += wasm.squaresOfGroups(starts, other, aims, weights, first, last, ...tables, n, implicit ? 1 : 0)
-      }
+      for (const { start, end } of own)
+        for (let first = start; first < end; first += groupsOfCall) {
+          const last = Math.min(end, first + groupsOfCall)
+          solve(...entries, first, last, ...tables, n, ...how)
+          if (side === 'items') squares += wasm.squaresOfGroups(starts, other, aims, weights, first, last, ...tables, n, implicit ? 1 : 0)
+        }
       return squares
     },
   }
@@ -109,15 +110,3 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
 /** The solution for a group takes about as long as this number of its ratings. */
 export const solvingCost = ({ factors, implicit, steps }: AlternateOptions): number =>
   implicit && steps > 0 ? 4 + factors : 20 + factors / 3
-
-/** The groups of one worker, chosen so that all workers have about the same cost: their ratings, plus `solving` for each group. */
-export function shareOf(starts: Int32Array, p: number, rank: number, solving = 0): RowRange {
-  const groups = starts.length - 1
-  const costs = new Float64Array(p === 1 ? 0 : groups + 1)
-  for (let group = 1; group < costs.length; group++) {
-    const ratings = starts[group] - starts[group - 1]
-    costs[group] = costs[group - 1] + (ratings > 0 ? ratings + solving : 0)
-  }
-  const cut = (share: number): number => costs.findIndex((cost) => cost * p >= costs[groups] * share)
-  return { start: rank === 0 ? 0 : cut(rank), end: rank === p - 1 ? groups : cut(rank + 1) }
-}

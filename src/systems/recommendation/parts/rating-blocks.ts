@@ -1,6 +1,6 @@
 import { permutation, type Rng } from '../../../base/rng.ts'
 import { upTo } from '../../../base/up-to.ts'
-import { shareOf } from './alternate.ts'
+import { sharesOf } from './shares.ts'
 import { ratingStep } from './factors.ts'
 import type { Ratings } from './ratings.ts'
 
@@ -30,9 +30,7 @@ export class RatingBlocks {
     const order = permutation(seed, itemStream, items).filter((item) => ofItem[item] > 0)
     const before = new Int32Array(order.length + 1)
     for (const [at, item] of order.entries()) before[at + 1] = before[at] + ofItem[item]
-    this.items = Array.from({ length: count }, (_, block) => shareOf(before, count, block)).map(({ start, end }) =>
-      order.subarray(start, end),
-    )
+    this.items = sharesOf(before, count).map(({ start, end }) => order.subarray(start, end))
     this.#positions = new Int32Array(user.length)
     const blockOf = new Int32Array(user.length)
     for (const [block, own] of this.items.entries())

@@ -3,6 +3,7 @@ import { addressesOf, exportsOn } from '../../../base/kernels/kernel-memory.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64, I32 } from '../../../base/memory/dtype.ts'
 import { borrowWorkbench, workbench } from '../../../data/metrics/workbench.ts'
+import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 
 /** Ratings grouped by user or by item. */
@@ -26,82 +27,109 @@ export interface Ratings extends Omit<Grouped, 'other'> {
   /** The number of ratings of each item, over all workers. */
   readonly ofItem: F64
   readonly user: Int32Array
+  readonly ownUsers: ReadonlySet<number>
 }
 
 /** Limit for user and item numbers. The tables have a row for every number up to the largest, and float32 must represent it exactly. */
 const mostNumbers = 2 ** 24
 
+type Rows = Pick<Site['data'], 'features' | 'targets' | 'weight'>
+
+/** Rows `[user, item] → rating`, which can be read several times. */
+export interface RatingSource {
+  readonly range: RowRange
+  /** The result counts its rows from 0. */
+  read(range: RowRange): Rows
+}
+
+/** The ratings in a range of loaded rows. */
+export const ratingsIn = ({ features, targets, weight }: Rows, range: RowRange): RatingSource => ({
+  range,
+  read: ({ start, end }) => ({
+    features: features.subarray(2 * start, 2 * end),
+    targets: targets.subarray(start, end),
+    ...(weight && { weight: weight.subarray(start, end) }),
+  }),
+})
+
+/** The number of rows to read at a time, and to copy for a kernel. */
+const [readRows, blockRows] = [2 ** 17, 4096]
+
+/** Returns a function that copies one block of rows after the other for a kernel, and gives its size and addresses. */
+function layOutBlocks(allocate: Allocate) {
+  const [pairs, values, weights] = [2, 1, 1].map((width) => allocate('float64', width * blockRows, 'ratings').fill(1))
+  return function* ({ range, read }: RatingSource) {
+    for (let start = range.start; start < range.end; start += readRows) {
+      const { features, targets, weight } = read({ start, end: Math.min(range.end, start + readRows) })
+      for (let first = 0; first < targets.length; first += blockRows) {
+        const last = Math.min(targets.length, first + blockRows)
+        pairs.set(features.subarray(2 * first, 2 * last))
+        values.set(targets.subarray(first, last))
+        if (weight) weights.set(weight.subarray(first, last))
+        yield { firstRow: start + first, pairs, block: [last - first, ...addressesOf(pairs, values, weights)] as const }
+      }
+    }
+  }
+}
+
 /**
- * Summarises a worker's rows `[user, item] → rating` as [users, items, weighted sum of the ratings, total weight].
+ * Summarises ratings as [users, items, weighted sum of the ratings, total weight].
  * @throws {DataError} for rows that are not ratings
  */
-export function countRatings({ data, range, width }: Pick<Site, 'data' | 'range' | 'width'>): F64 {
-  const { features, targetWidth } = data
+export function countRatings({ data: { targetWidth }, width }: Pick<Site, 'data' | 'width'>, source: RatingSource): F64 {
   if (width !== 2 || targetWidth !== 1)
     throw new DataError(`ratings: expected rows of a user and an item with one rating, got ${width} columns and ${targetWidth} targets`)
-  const [block, totals] = workbench((allocate) => [layOutBlock(allocate), allocate('float64', 4, 'totals').fill(0)] as const)
-  for (let first = range.start; first < range.end; first += blockRows) {
-    const at = exportsOn(totals).surveyRatings(...block(data, first, range.end), mostNumbers, totals.byteOffset)
+  const [blocksOf, totals] = workbench((allocate) => [layOutBlocks(allocate), allocate('float64', 4, 'totals').fill(0)] as const)
+  for (const { firstRow, pairs, block } of blocksOf(source)) {
+    const at = exportsOn(totals).surveyRatings(...block, mostNumbers, totals.byteOffset)
     if (at < 0) continue
-    const got = `${features[2 * first + at]} in row ${first + (at >> 1)}`
+    const got = `${pairs[at]} in row ${firstRow + (at >> 1)}`
     throw new DataError(`ratings: invalid user or item number — expected integers from 0 to ${mostNumbers - 1}, got ${got}`)
   }
   return totals.slice()
 }
 
-type Rows = Pick<Site['data'], 'features' | 'targets' | 'weight'>
-const blockRows = 4096
-
-/** Returns a function that copies the next block of rows for a kernel, and gives its size and addresses. */
-function layOutBlock(allocate: Allocate) {
-  const [pairs, values, weights] = [2, 1, 1].map((width) => allocate('float64', width * blockRows, 'ratings').fill(1))
-  return ({ features, targets, weight }: Rows, first: number, end: number) => {
-    const last = Math.min(end, first + blockRows)
-    pairs.set(features.subarray(2 * first, 2 * last))
-    values.set(targets.subarray(first, last))
-    if (weight) weights.set(weight.subarray(first, last))
-    return [last - first, ...addressesOf(pairs, values, weights)] as const
-  }
-}
-
-/**
- * The offsets of the ratings when grouped by user (column 0) or item (column 1), followed by the total. @param groups - Number of users or
- * items
- */
-export function startsOf(data: Rows, { start, end }: Site['range'], column: 0 | 1, groups: number): I32 {
-  const [block, starts] = workbench((allocate) => [layOutBlock(allocate), allocate('int32', groups + 1, 'starts').fill(0)] as const)
-  for (let row = start; row < end; row += blockRows)
-    exportsOn(starts).placeRatings(...block(data, row, end), column, 0, groups, starts.byteOffset + 4, 0, 0, 0)
-  for (let group = 0; group < groups; group++) starts[group + 1] += starts[group]
-  return starts.slice()
+/** The offsets of the ratings when grouped by user, and when grouped by item. Each list ends with the total. A count of 0 skips its side. */
+export function startsOf(source: RatingSource, users: number, items: number): I32[] {
+  const { blocksOf, sides } = workbench((allocate) => ({
+    blocksOf: layOutBlocks(allocate),
+    sides: [users, items].map((groups) => allocate('int32', groups + 1, 'starts').fill(0)),
+  }))
+  for (const { block } of blocksOf(source))
+    for (const [column, starts] of sides.entries())
+      if (starts.length > 1) exportsOn(starts).placeRatings(...block, column, 0, starts.length - 1, starts.byteOffset + 4, 0, 0, 0)
+  for (const starts of sides) for (let group = 1; group < starts.length; group++) starts[group] += starts[group - 1]
+  return sides.map((starts) => starts.slice())
 }
 
 /**
  * Sorts rows by user (column 0) or by item (column 1).
- * @param all - The result of {@link startsOf}
+ * @param all - The result of {@link startsOf} for this column
  * @param own - The groups to fill; the others stay empty
  */
 export function groupRatings(
-  data: Rows,
-  { start, end }: Site['range'],
+  source: RatingSource,
   column: 0 | 1,
   all: I32,
-  own = { start: 0, end: all.length - 1 },
+  own: readonly RowRange[] = [{ start: 0, end: all.length - 1 }],
 ): Grouped {
-  const [first, last] = [all[own.start], all[own.end]]
-  const starts = all.map((at) => Math.min(last, Math.max(first, at)) - first)
+  const starts = new Int32Array(all.length)
+  for (const { start, end } of own) for (let group = start; group < end; group++) starts[group + 1] = all[group + 1] - all[group]
+  for (let group = 1; group < starts.length; group++) starts[group] += starts[group - 1]
+  const count = starts[all.length - 1]
+  const isWeighted = source.read({ start: 0, end: 1 }).weight !== undefined
   const { memory, close } = borrowWorkbench((allocate) => ({
-    block: layOutBlock(allocate),
+    blocksOf: layOutBlocks(allocate),
     next: allocate('int32', starts.length, 'places'),
-    other: allocate('int32', last - first, 'users or items'),
-    value: allocate('float32', last - first, 'ratings'),
-    weight: data.weight && allocate('float32', last - first, 'weights'),
+    other: allocate('int32', count, 'users or items'),
+    value: allocate('float32', count, 'ratings'),
+    weight: isWeighted ? allocate('float32', count, 'weights') : undefined,
   }))
   using _ = { [Symbol.dispose]: close }
-  const { block, next, other, value, weight } = memory
+  const { blocksOf, next, other, value, weight } = memory
   next.set(starts)
-  for (let row = start; row < end; row += blockRows)
-    exportsOn(next).placeRatings(...block(data, row, end), column, own.start, own.end, ...addressesOf(next, other, value, weight))
+  for (const { block } of blocksOf(source))
+    for (const { start, end } of own) exportsOn(next).placeRatings(...block, column, start, end, ...addressesOf(next, other, value, weight))
   return { starts, other: other.slice(), value: value.slice(), ...(weight && { weight: weight.slice() }) }
 }
 
@@ -148,14 +176,16 @@ export function sumOfPairs({ starts, other, value, weight }: Grouped, others: nu
  */
 export function* ratingsByItem(site: Site): Task<Ratings> {
   const { data, range, gather, sum } = site
+  const own = ratingsIn(data, range)
   let [users, items, total, rows] = [0, 0, 0, 0]
-  for (const { buffer } of yield* gather(new Uint8Array(countRatings(site).buffer))) {
+  for (const { buffer } of yield* gather(new Uint8Array(countRatings(site, own).buffer))) {
     const [u = 0, i = 0, t = 0, n = 0] = new Float64Array(buffer)
     ;[users, items, total, rows] = [Math.max(users, u), Math.max(items, i), total + t, rows + n]
   }
-  const { starts, other: user, value, weight } = counted(groupRatings(data, range, 1, startsOf(data, range, 1, items)))
+  const { starts, other: user, value, weight } = counted(groupRatings(own, 1, startsOf(own, 0, items)[1]))
   const ranksOf = new Int32Array(users)
-  for (const each of user) ranksOf[each] = 1
+  const ownUsers = new Set(user)
+  for (const each of ownUsers) ranksOf[each] = 1
   const ofItem = Float64Array.from({ length: items }, (_, item) => starts[item + 1] - starts[item])
   yield* sum(ofItem)
   yield* sum(ranksOf)
@@ -165,7 +195,7 @@ export function* ratingsByItem(site: Site): Task<Ratings> {
       `ratings: a user is split across workers — expected the ratings of user ${torn} on one worker, got ${ranksOf[torn]} (partition byGroup, column 0)`,
     )
   const each = rows / ofItem.reduce((sum, count) => sum + count, 0)
-  return { users, items, mean: total / rows, ofItem, starts, user, value, ...(weight && { weight: weight.map((w) => w / each) }) }
+  return { users, items, mean: total / rows, ofItem, starts, user, ownUsers, value, ...(weight && { weight: weight.map((w) => w / each) }) }
 }
 
 /** Removes ratings with weight 0. */

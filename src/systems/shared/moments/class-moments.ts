@@ -1,25 +1,24 @@
-/**
- * The weight, mean and sum of squared deviations of every column, per class or for all rows. Like `scatter.ts`, it needs one all-reduce.
- */
+/** The weight, mean and sum of squared deviations of every column, per class or for all rows. */
 import { productKernels } from '../../../base/kernels/products.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
-import { aboutMean, aboutZero } from './about-zero.ts'
+import { MomentSum, slotsOf } from './moment-sum.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 
 export type MomentMemory = ReturnType<typeof layOutMoments>
 
-export function layOutMoments({ width: d, worldSize }: Pick<RoleShape, 'width' | 'worldSize'>, classes: number, allocate: Allocate) {
+export function layOutMoments(shape: Pick<RoleShape, 'width' | 'worldSize' | 'owners'>, classes: number, allocate: Allocate) {
+  const { width: d } = shape
   return {
     counts: allocate('float64', classes, 'weights of classes'),
     sums: allocate('float64', classes * d, 'sums by class'),
     squares: allocate('float64', classes * d, 'squares by class'),
     origin: allocate('float64', d, 'origins of columns'),
-    /** The array to all-reduce: `[squared deviations, classes × d | weight and mean for each class and worker]`. */
-    statistic: allocate('float64', classes * d + worldSize * classes * (d + 1), 'statistic'),
+    /** See {@link MomentSum}. */
+    statistic: allocate('float64', classes * d + slotsOf(shape) * classes * (d + 1), 'statistic'),
   }
 }
 
@@ -50,22 +49,19 @@ export function* momentsOfAll(
     weight,
     mean: origin.map((value, j) => value + data.shift + (weight && sums[c * d + j] / weight)),
   }))
-  for (let c = 0; c < numClasses; c++) {
+  const total = new MomentSum({ rank, worldSize, owners }, statistic, d, numClasses)
+  for (const [c, { ownSlot }] of total.groups.entries()) {
     const { weight, mean } = own[c]
     if (weight === 0) continue
     for (let at = c * d; at < (c + 1) * d; at++) statistic[at] = Math.max(0, squares[at] - sums[at] ** 2 / weight)
-    const place = numClasses * d + (c * worldSize + (owners ? 0 : rank)) * (d + 1)
-    statistic[place] = weight
-    statistic.set(mean, place + 1)
-    if (owners) aboutZero(statistic.subarray(c * d, (c + 1) * d), statistic.subarray(place, place + d + 1))
+    ownSlot[0] = weight
+    ownSlot.set(mean, 1)
   }
-  yield* sum(statistic)
-  const all = own.map((_, c) => {
-    const ranks = statistic.subarray(numClasses * d + c * worldSize * (d + 1), numClasses * d + (c + 1) * worldSize * (d + 1))
-    if (owners) aboutMean(statistic.subarray(c * d, (c + 1) * d), ranks.subarray(0, d + 1))
-    const merged = mergedMean(ranks, d)
-    for (let of = 0; of < ranks.length; of += d + 1)
-      for (let j = 0; j < d; j++) if (ranks[of] > 0) statistic[c * d + j] += ranks[of] * (ranks[of + 1 + j] - merged.mean[j]) ** 2
+  yield* total.run(sum)
+  const all = total.groups.map(({ slots }, c) => {
+    const merged = mergedMean(slots, d)
+    for (let of = 0; of < slots.length; of += d + 1)
+      for (let j = 0; j < d; j++) if (slots[of] > 0) statistic[c * d + j] += slots[of] * (slots[of + 1 + j] - merged.mean[j]) ** 2
     return merged
   })
   return { all, own, squares: statistic.subarray(0, numClasses * d) }

@@ -1,6 +1,6 @@
 /**
- * The scatter matrix Σ w·(x − m)(x − m)ᵀ over the rows of all workers, with one all-reduce (Chan, Golub, LeVeque 1979). Each worker uses
- * its own origin, so that timestamps keep their precision. The scatter between the workers' means is added afterwards.
+ * The scatter matrix Σ w·(x − m)(x − m)ᵀ over the rows of all workers (Chan, Golub, LeVeque 1979). Each worker uses its own origin, so
+ * that timestamps keep their precision. The scatter between the workers' means is added afterwards.
  */
 import { copySparse } from '../../../data/sparse.ts'
 import { exportsOn } from '../../../base/kernels/kernel-memory.ts'
@@ -9,7 +9,7 @@ import type { F64 } from '../../../base/memory/dtype.ts'
 import { hasOrtLibrary } from '../../../nn/runtime/ort-library.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
-import { aboutMean, aboutZero } from './about-zero.ts'
+import { MomentSum, slotsOf } from './moment-sum.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { addBlocks, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
@@ -21,7 +21,8 @@ export type ScatterMemory = ReturnType<typeof layOutScatter>
 /** Sparse rows that are made dense at a time. */
 const blockRows = 256
 
-export function layOutScatter({ width, worldSize }: Pick<RoleShape, 'width' | 'worldSize'>, allocate: Allocate) {
+export function layOutScatter(shape: Pick<RoleShape, 'width' | 'worldSize' | 'owners'>, allocate: Allocate) {
+  const { width } = shape
   return {
     gram: allocate('float64', padded(width) ** 2, 'products of columns'),
     sums: allocate('float64', padded(width), 'sums of columns'),
@@ -30,8 +31,8 @@ export function layOutScatter({ width, worldSize }: Pick<RoleShape, 'width' | 'w
     block: allocate('float64', blockRows * width, 'block of rows'),
     scratch: allocate('uint8', scatterBytes(width), 'kernel scratch'),
     blocks: layOutBlocks(width, allocate),
-    /** The array to all-reduce: `[packed upper triangle of the products | weight and mean of each worker]`. */
-    statistic: allocate('float64', (width * (width + 1)) / 2 + worldSize * (width + 1), 'statistic'),
+    /** See {@link MomentSum}. */
+    statistic: allocate('float64', (width * (width + 1)) / 2 + slotsOf(shape) * (width + 1), 'statistic'),
   }
 }
 
@@ -41,6 +42,7 @@ type Rows = Pick<Site, 'data' | 'width' | 'rank' | 'worldSize' | 'sum' | 'owners
  * Computes the scatter matrix of rows `[start, end)` of all workers.
  * @param into - Receives the lower triangle, `[width, width]`; it must be in the segment of `memory`, and may overlap its `gram`
  * @param digits - `few`: for float32 rows, eight digits relative to the largest products are enough
+ * @param fromOwner - If one worker has all these rows, this broadcast replaces the sums
  */
 export function* scatterOfAll(
   site: Rows,
@@ -48,28 +50,25 @@ export function* scatterOfAll(
   { start, end }: Site['range'],
   into: F64,
   digits: 'all' | 'few' = 'all',
+  fromOwner?: (statistic: F64) => Task,
 ): Task<Mean> {
-  const { width: d, rank, worldSize, owners } = site
-  const { statistic } = memory
-  const packed = statistic.length - worldSize * (d + 1)
-  const weight = addRows(site, memory, start, end, digits)
-  const [products, ranks] = [statistic.subarray(0, packed), statistic.subarray(packed)]
-  pack(memory, weight, d, packed + (owners ? 0 : rank) * (d + 1))
-  if (owners) aboutZero(products, ranks.subarray(0, d + 1))
-  yield* site.sum(statistic)
-  if (owners) aboutMean(products, ranks.subarray(0, d + 1))
-  const all = mergedMean(ranks, d)
-  unpack(memory, ranks, all, into)
+  const { width: d } = site
+  const total = new MomentSum(site, memory.statistic, d)
+  const [{ slots, ownSlot }] = total.groups
+  pack(memory, addRows(site, memory, start, end, digits), d, ownSlot)
+  yield* fromOwner ? fromOwner(memory.statistic) : total.run(site.sum)
+  const all = mergedMean(slots, d)
+  unpack(memory, slots, all, into)
   return all
 }
 
-/** Packs this worker's result for the all-reduce. @param at - The offset of its weight and mean */
-function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, d: number, at: number): void {
+/** Packs this worker's result for the all-reduce. */
+function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, d: number, slot: F64): void {
   statistic.fill(0)
   if (weight === 0) return
   exportsOn(gram).packScatter(gram.byteOffset, padded(d), sums.byteOffset, weight, d, statistic.byteOffset)
-  statistic[at] = weight
-  for (let j = 0; j < d; j++) statistic[at + 1 + j] = origin[j] + sums[j] / weight
+  slot[0] = weight
+  for (let j = 0; j < d; j++) slot[1 + j] = origin[j] + sums[j] / weight
 }
 
 /** Combines the workers' scatter matrices, each about its own mean, into the one about the overall mean. It overwrites `sums`. */

@@ -1,37 +1,39 @@
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
 import { concatenate } from '../../../base/memory/concatenate.ts'
-import type { Grown } from './forest-site.ts'
-import type { Site, Task } from '../../../engine/roles/role.ts'
+import type { U8 } from '../../../base/memory/dtype.ts'
+import type { Site, State, Task } from '../../../engine/roles/role.ts'
 
 const treeTag = 1
 
-/**
- * Lets each worker grow one tree at a time, and sends the trees to rank 0 in order.
- * @returns a function to call with consecutive values of t; it returns tree t on rank 0, and undefined on other workers
- */
-export function collectTrees(
-  { rank, worldSize: p, maxSteps, width: d, send, receive }: Pick<Site, 'rank' | 'worldSize' | 'maxSteps' | 'width' | 'send' | 'receive'>,
-  grow: (t: number) => Grown,
-): (t: number) => Task<Grown | undefined> {
-  let left = 0
-  const round: Grown[] = []
-  return function* (t) {
-    if (left === 0) {
-      left = Math.min(p, maxSteps - t)
-      const own = rank < left ? grow(t + rank) : undefined
-      if (own && rank > 0) yield* send(0, treeTag, concatenate(Uint8Array, [bytesOf(own.gains), own.tree]))
-      else if (own) round.push(own)
-      for (let from = 1; rank === 0 && from < left; from++) round.push(decode((yield* receive([treeTag], from)).bytes, d))
+/** An encoded tree, and some numbers about it. All trees of a forest have equally many. */
+type Described = readonly [tree: U8, facts: Float64Array]
+
+interface Collector {
+  grow(t: number): Described
+  /** Adds tree t to the forest of rank 0, and returns the score. */
+  add(t: number, ...tree: Described): number
+  state(): State
+}
+
+/** Takes one step for each tree. In a round, each worker grows one tree for rank 0, and then all agree whether to stop or to save. */
+export function* collectTrees(site: Site, { grow, add, state }: Collector): Task {
+  const { rank, worldSize: p, maxSteps } = site
+  for (let first = site.firstStep, goesOn = first < maxSteps; goesOn; first += p) {
+    const count = Math.min(p, maxSteps - first)
+    if (rank > 0 && rank < count) yield* site.send(0, treeTag, encode(grow(first + rank)))
+    const own = rank === 0 ? grow(first) : undefined
+    let score = own ? add(first, ...own) : 0
+    for (let from = 1; from < count; from++) {
+      site.passStep(score)
+      if (own) score = add(first + from, ...decode((yield* site.receive(treeTag, from)).bytes, own[1].byteLength))
     }
-    left--
-    return round.shift()
+    goesOn = yield* site.step(score, state)
   }
 }
 
-/** Reads the gains, which are followed by the tree. */
-function decode(bytes: Grown['tree'], d: number): Grown {
-  return { gains: new Float64Array(bytes.slice(0, 8 * d).buffer), tree: bytes.subarray(8 * d) }
-}
+const encode = ([tree, facts]: Described): U8 => concatenate(Uint8Array, [bytesOf(facts), tree])
+
+const decode = (bytes: U8, factBytes: number): Described => [bytes.subarray(factBytes), new Float64Array(bytes.slice(0, factBytes).buffer)]
 
 /** The fields that the systems which collect a forest have in common. */
 export const forestSystem = {

@@ -56,7 +56,7 @@ export function* codeTogether({ data, rank, rows: n, shared, sumOf }: Site, areC
 }
 
 /** An encoded tree, and the gain of each column. */
-export interface Grown {
+interface Grown {
   readonly tree: U8
   readonly gains: Float64Array
 }
@@ -129,7 +129,7 @@ export function* openForest(site: Site<unknown, ForestOptions, { readonly classW
       const whole = growTree(kernels, rows, K, growth, { ...limits, minLeafWeight: options.minLeafWeight * all })
       const { tree: grown, gains } = options.pruning > 0 ? prune(whole) : { tree: whole, gains: growth.gains.slice() }
       const tree = K > 0 ? sharesOf(grown) : grown
-      add(tree)
+      if (site.rank === 0 || options.scoreAll) add(tree)
       return { tree: encodeTree(tree), gains }
     },
     /** Includes a tree from a checkpoint in the error. */

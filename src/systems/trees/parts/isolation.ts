@@ -30,6 +30,12 @@ export function layOutIsolation(samples: number, shape: Pick<RoleShape, 'width' 
   return { rows: layOutCodes(samples, values, allocate), growth: layOutGrowth(samples, 0, values, allocate) }
 }
 
+/** A tree, and the mean anomaly score of its own sample. */
+interface ScoredTree {
+  readonly tree: Tree
+  readonly score: number
+}
+
 /** The random stream for growing trees. */
 const treeStream = 11
 
@@ -37,14 +43,17 @@ const treeStream = 11
  * Returns a function that grows tree t, which depends only on t. It splits `samples` rows at random until each is isolated or the depth
  * limit is reached.
  */
-export function openIsolation(site: Site<ClassMemory>, samples: number, columns: number): (t: number) => Tree {
+export function openIsolation(site: Site<ClassMemory>, samples: number, columns: number): (t: number) => ScoredTree {
   const { data, memory, rows: n, width: d, seed } = site
   const { growth } = memory
   const kernels = growthKernels(Segment.of(memory.rows.codes) as Segment)
   const Kind = valueKindOf(data, 0, n)
-  const counted = upTo(n).filter((row) => data.weight?.[row] !== 0)
-  const drawn = Int32Array.from(counted)
-  const size = Math.min(samples, drawn.length)
+  const counted = data.weight && upTo(n).filter((row) => data.weight?.[row] !== 0)
+  const count = counted?.length ?? n
+  /** The places that a partial shuffle has changed, so that a tree costs no pass over all rows. */
+  const moved = new Map<number, number>()
+  const rowAt = (place: number): number => moved.get(place) ?? counted?.[place] ?? place
+  const size = Math.min(samples, count)
   const x = new Kind(size * columns)
   const all = Int32Array.from({ length: d }, (_, column) => column)
   const depth = Math.ceil(Math.log2(Math.max(size, 2)))
@@ -55,12 +64,11 @@ export function openIsolation(site: Site<ClassMemory>, samples: number, columns:
   return (t) => {
     const random = rng(word(seed, treeStream, t, 0), treeStream)
     const chosen = columns < d ? random.shuffle(all.slice()).subarray(0, columns) : all
-    drawn.set(counted)
+    moved.clear()
     for (let i = 0; i < size; i++) {
-      const other = i + random.integer(drawn.length - i)
-      const row = drawn[other]
-      drawn[other] = drawn[i]
-      drawn[i] = row
+      const other = i + random.integer(count - i)
+      const row = rowAt(other)
+      moved.set(other, rowAt(i))
       for (let j = 0; j < columns; j++) x[i * columns + j] = features[row * d + chosen[j]] * scale + shift
     }
     memory.rows.taken[0] = 0
@@ -69,21 +77,23 @@ export function openIsolation(site: Site<ClassMemory>, samples: number, columns:
     growth.weights.fill(0).fill(1, 0, size)
     kernels.seed(word(seed, treeStream, t, 1), word(seed, treeStream, t, 2))
     const limits = { ...wholeTree, criterion: 'squared_error', isRandom: true, features: 1, depth } as const
-    const tree = withPaths(growTree(kernels, rows, 0, growth, limits), x, columns)
-    return { ...tree, feature: tree.feature.map((f) => (f < 0 ? ~chosen[~f] : chosen[f])) }
+    const { tree, score } = withPaths(growTree(kernels, rows, 0, growth, limits), x, columns)
+    return { tree: { ...tree, feature: tree.feature.map((f) => (f < 0 ? ~chosen[~f] : chosen[f])) }, score }
   }
 }
 
 /** Replaces each leaf's value by its path length: its depth, plus the expected splits to isolate its rows. */
-function withPaths(tree: Tree, x: Values, d: number): Tree {
-  const leaves = new Float32Array(tree.leaves.length)
-  for (let at = 0; at < x.length; at += d) leaves[leafOf(tree, x, at)]++
-  for (const [leaf, rows] of leaves.entries()) leaves[leaf] = meanPath(rows)
+function withPaths(tree: Tree, x: Values, d: number): ScoredTree {
+  const counts = new Float32Array(tree.leaves.length)
+  for (let at = 0; at < x.length; at += d) counts[leafOf(tree, x, at)]++
+  const leaves = counts.map(meanPath)
   const open: (readonly [number, number])[] = [[tree.feature.length === 0 ? -1 : 0, 0]]
   for (let next = open.pop(); next; next = open.pop()) {
     const [node, depth] = next
     if (node < 0) leaves[~node] = leaves[~node] + depth
     else open.push([tree.children[2 * node], depth + 1], [tree.children[2 * node + 1], depth + 1])
   }
-  return { ...tree, leaves }
+  const size = x.length / d
+  const total = anomalyScores(new Float64Array(leaves), size).reduce((sum, score, leaf) => sum + counts[leaf] * score, 0)
+  return { tree: { ...tree, leaves }, score: total / size }
 }
