@@ -50,7 +50,7 @@ export const clfCluster = defineRoleSystem({
   rung: 'metric',
   evaluates: 'the silhouette of the best cut into at least two clusters',
   bytesPerStep:
-    '(p−1)(4 + S) + 4M(M−1)(p−1)/p in both steps together, for M databases and at most S bytes of trees per worker (16 more for each tree)',
+    '(p−1)(4 + S) + 4M(M−1)(p−1)/p in both steps together, for M databases and on average S bytes of trees per worker (16 more for each tree)',
   workloads: ['classifiers/concepts'],
   deviations: [
     'The formulas are our reading of the abstract. Two trees are compared only on rows that neither was trained on, so there must be at least three databases.',

@@ -140,7 +140,7 @@ describe.each(['km-oliva', 'km-distdim', 'cl-consensus'])('KMeans with %s', (sys
 
 it.each([
   ['km-oliva', { k, tol: 0, links: 'full' }, 100],
-  ['cl-consensus', { k, samples: 20 }, 20],
+  ['cl-consensus', { k, samples: 20 }, 10],
   ['km-distdim', { k }, 5],
   ['clf-cluster', {}, 4],
 ])('%s resumes from a checkpoint with the same result', slow, async (system, systemOptions, afterOperations) => {
@@ -181,8 +181,8 @@ describe('clf-cluster', async () => {
   })
 
   it('sends the bytes of its formula', () => {
-    const [p, S] = [M, 16 + Math.max(...model.trees.map((tree) => encodeTree(tree).length))]
-    expect(bytesOf(run)).toBe(p * (p - 1) * (4 + S) + 4 * M * (M - 1) * (p - 1))
+    const [p, ofAllTrees] = [M, model.trees.reduce((sum, tree) => sum + 16 + encodeTree(tree).length, 0)]
+    expect(bytesOf(run)).toBe((p - 1) * (4 * p + ofAllTrees) + 4 * M * (M - 1) * (p - 1))
   })
 
   it('keeps databases with one rule together', async () => {
