@@ -35,14 +35,19 @@ const canPin = existsSync('/proc/self/status') && has('taskset', '--version')
 
 const bothCores = [0, 1]
 
-/** Keeps a command and its helper threads on some cores. @param cores - Their positions among those that this process may use */
-function pinned(cores: readonly number[], command: readonly string[]): readonly string[] {
-  if (!canPin) return command
+/** The numbers of the cores that this process may use. */
+export function allowedCores(): number[] {
   const ranges = /Cpus_allowed_list:\s*(\S+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!.split(',')
-  const allowed = ranges.flatMap((range) => {
+  return ranges.flatMap((range) => {
     const [first = 0, last = first] = range.split('-').map(Number)
     return Array.from({ length: last - first + 1 }, (_, at) => first + at)
   })
+}
+
+/** Keeps a command and its helper threads on some cores. @param cores - Their positions among those that this process may use */
+function pinned(cores: readonly number[], command: readonly string[]): readonly string[] {
+  if (!canPin) return command
+  const allowed = allowedCores()
   return ['taskset', '-c', cores.map((at) => allowed[at % allowed.length]).join(), ...command]
 }
 
