@@ -1,13 +1,13 @@
 import { type ClassRows, classesOf, classRows } from './parts/class-rows.ts'
 import { type ClassMemory, layOutClasses, treeLearner } from './parts/class-site.ts'
 import { committeeFrom, GrowingCommittee } from './parts/committee.ts'
-import { joinSamples, pickRows, type RowSample, sampleFields } from './parts/row-sample.ts'
+import { joinSamples, mergeSamples, pickRows, type RowSample, sampleFields } from './parts/row-sample.ts'
 import { noBetterThanGuessing, samme } from './parts/samme.ts'
 import { Tally } from './parts/tally.ts'
 import { decodeTrees, encodeTree } from './parts/tree.ts'
 import type { RoleShape, Site, State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
-import { upTo } from '../../base/up-to.ts'
+import { rankTree } from '../../engine/roles/rank-tree.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 import { committeeSystem, depth, learningRate, localRounds } from './parts/vote-options.ts'
 
@@ -59,12 +59,13 @@ export const boostAdasampling = defineRoleSystem({
   rung: 'metric',
   evaluates: 'the error of the vote on the rows of all workers',
   bytesPerStep:
-    '(44 + 16(L−1) + 4KL)·(p−1)/p for trees with L leaves and K classes; once before, (16 + m·(4d + 4))·(p−1)/p for samples of m float32 rows',
+    '(44 + 16(L−1) + 4KL)·(p−1)/p for trees with L leaves and K classes; once before, (16 + m·(4d + 4))·(p−1)/p for samples of m float32 rows, and more if workers pass them on',
   recovery: { fixedWorkers: 'each worker has chosen a sample of its rows' },
   workloads: ['boosting/twonorm', 'boosting/waveform', 'boosting/covtype'],
   deviations: [
     'The abstract only says that the final classifier learns from a subsample. The choice of the rows is our reading, and it tries eight windows.',
     'For more than two classes, the votes are those of SAMME.',
+    'With more than five workers, some pass on the samples and the trees of others, so that rank 0 has only four neighbours.',
   ],
   tuning:
     'Raise `share` if the error is higher than that of `boost-adaboost`. With very noisy labels, compare with `sampling` set to `uniform`.',
@@ -79,12 +80,12 @@ export const boostAdasampling = defineRoleSystem({
     *site(site) {
       const { rank, resumed } = site
       const { send, receive } = messages.on(site)
-      const others = upTo(site.worldSize).slice(1)
+      const { parent, children } = rankTree(site)
       const rows = classRows(site)
       const chosen = (resumed?.['chosen'].values as Int32Array<ArrayBuffer> | undefined) ?? chooseRows(site, rows)
       const samples: RowSample[] = [pickRows(site.data, site.range.start, chosen)]
-      if (rank > 0) yield* send(0, 'sample', samples[0])
-      else for (const from of others) samples.push(yield* receive('sample', from))
+      for (const child of children) samples.push(yield* receive('sample', child.start))
+      if (parent !== undefined) yield* send(parent, 'sample', mergeSamples(samples))
       const centre = rank === 0 ? boostOn(site, samples) : undefined
 
       const before = resumed && committeeFrom(resumed)
@@ -92,8 +93,8 @@ export const boostAdasampling = defineRoleSystem({
       const predicted = new Int32Array(rows.labels.length)
       const state = (): State => ({ ...committee.state, ...centre?.state, chosen: { shape: [chosen.length], values: chosen } })
       for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
-        const round = centre ? centre.next() : yield* receive(['round', 'end'], 0)
-        for (const to of centre ? others : []) yield* round.kind === 'round' ? send(to, 'round', round) : send(to, 'end')
+        const round = centre ? centre.next() : yield* receive(['round', 'end'], parent)
+        for (const { start: to } of children) yield* round.kind === 'round' ? send(to, 'round', round) : send(to, 'end')
         if (round.kind === 'end') break
         const [tree] = decodeTrees(round.tree)
         committee.add([tree], round.alpha)

@@ -70,3 +70,12 @@ it('lets the first of equal columns win in AdaBoost on many workers', async () =
   const spec = { system: 'boost-adaboost', systemOptions: {}, maxSteps: 8 }
   expect((await learn(rows, 9, {}, spec)).state).toEqual((await learn(rows, 1, {}, spec)).state)
 })
+
+it('passes the samples of AdaSampling on, so that rank 0 gets all from four workers', async () => {
+  const rows = await data.load('twonorm', { rows: 140, testRows: 0, dims: 4 })
+  const sampleWeight = Array.from({ length: 140 }, (_, row) => 1 + (row % 3))
+  const spec = { system: 'boost-adasampling', systemOptions: { share: 1 }, maxSteps: 3, sampleWeight }
+  const { state, traffic } = await learn(rows, 7, {}, spec)
+  expect(traffic.links.filter(({ phase, to }) => phase === 'post' && to === 0)).toHaveLength(4)
+  expect(state).toEqual((await learn(rows, 1, {}, spec)).state)
+})

@@ -1,5 +1,6 @@
 /** Some rows of a worker as the fields of a message. The values keep the type in which they are stored. */
 import { bytesOf } from '../../../base/memory/bytes-of.ts'
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { RecordOf } from '../../../engine/roles/records.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 
@@ -15,6 +16,16 @@ export function pickRows({ features, targets, weight, width }: PlacedRows, first
   for (const [at, row] of rows.entries()) picked.set(all.subarray((first + row) * size, (first + row + 1) * size), at * size)
   const weights = Float64Array.from(weight ? rows : [], (row) => weight?.[first + row] as number)
   return { features: picked, labels: rows.map((row) => targets[first + row]), weights }
+}
+
+/** Puts several samples into one message. */
+export function mergeSamples(samples: readonly RowSample[]): RowSample {
+  const all = (field: keyof RowSample) => samples.map((sample) => sample[field])
+  return {
+    features: concatenate(Uint8Array, all('features')),
+    labels: concatenate(Int32Array, all('labels')),
+    weights: concatenate(Float64Array, all('weights')),
+  }
 }
 
 /** Joins the samples of several workers. @param like - The rows of any worker, which give the type and the normalisation */
