@@ -1,5 +1,4 @@
 /** The messages with which the workers of `gbt-hist` grow a tree, for each value of its option `parallel`. */
-import { blockRange } from '../../../base/block-range.ts'
 import { columnLength, messageKinds, nodeWords, type PairGrower, tasks } from '../../../base/kernels/pair-grower.ts'
 import type { Bins } from '../../../base/kernels/trees.ts'
 import type { I32, U8 } from '../../../base/memory/dtype.ts'
@@ -227,15 +226,16 @@ function ballotOf(site: GbtSite, grower: PairGrower): (node: number, hasCounts: 
   const numColumns = grower.get('numColumns')
   const k = Math.min(site.options.votes, numColumns)
   const numElected = Math.min(2 * k, numColumns)
-  const blocks = upTo(worldSize).map((each) => blockRange(numElected, worldSize, each))
-  const lengths = blocks.map((block) => (block.end - block.start) * columnLength)
+  // The longer blocks are spread evenly, so that both halves of the workers get equally many bytes.
+  const firstOf = (owner: number): number => Math.floor((owner * numElected) / worldSize)
+  const lengths = upTo(worldSize).map((owner) => (firstOf(owner + 1) - firstOf(owner)) * columnLength)
   const [packed, summed] = [new Int32Array(numElected * columnLength), new Int32Array(lengths[rank])]
   const votes = new Int32Array(k * worldSize)
   const scores = new Float64Array(scratch.buffer, scratch.byteOffset, numColumns)
   const order = Int32Array.from(scores.keys())
   const highest = (count: number): I32 => order.sort((a, b) => scores[b] - scores[a] || a - b).subarray(0, count)
   const column = (histogram: I32, c: number): I32 => histogram.subarray(c * columnLength, (c + 1) * columnLength)
-  const ownOf = (winners: I32): I32 => winners.subarray(blocks[rank].start, blocks[rank].end)
+  const ownOf = (winners: I32): I32 => winners.subarray(firstOf(rank), firstOf(rank + 1))
 
   function* sumColumns(winners: I32, histogram: I32, into: I32): Task {
     for (const [i, c] of winners.entries()) column(packed, i).set(column(histogram, c))
