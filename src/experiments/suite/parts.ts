@@ -3,6 +3,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import { permutation } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
+import { findSystem } from '../../systems/index.ts'
 import type { CompareCase } from '../compare/spec.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { baselineOf, casesOfEntry, type Entry, familyHeads, longEntries, quickCase, standardEntries, tableGroup } from './entries.ts'
@@ -66,7 +67,9 @@ function shortened(one: CompareCase): CompareCase[] {
   if (one.workload === 'seq2seq/multi30k') return [{ ...withoutTarget, until: { steps: 100 } }]
   if (one.seed === 1) return [one]
   if (one.fabric === 'mpi') return []
-  return [one.workload === 'lenet-5/mnist' ? { ...one, until: { metric: reach! } } : one]
+  // Asynchronous workers are scored after their run, so they cannot stop at a score.
+  const canStop = findSystem(one.system).rung !== 'statistical'
+  return [one.workload === 'lenet-5/mnist' && canStop ? { ...one, until: { metric: reach! } } : one]
 }
 
 function partOf({ system, workload }: Entry): string {

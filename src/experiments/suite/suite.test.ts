@@ -42,9 +42,14 @@ describe('the preset standard', () => {
   })
 
   it('stops LeNet-5 at its target after the first seed, and runs processes with one seed', () => {
-    const stops = ['lenet-1', 'lenet-2'].map((name) => new Set(inTable(name).map(({ until }) => until?.metric)))
-    expect(stops).toEqual([new Set([undefined]), new Set([0.987])])
+    const stopOf = (name: string, id: string) => inTable(name).find(({ system }) => system === id)!.until?.metric
+    expect([stopOf('lenet-1', 'bsp'), stopOf('lenet-2', 'bsp')]).toEqual([undefined, 0.987])
     expect(new Set(inTable().flatMap(({ fabric, seed }) => (fabric === 'mpi' ? [seed] : [])))).toEqual(new Set([1]))
+  })
+
+  it('asks no asynchronous system to stop at a score, which it would refuse', () => {
+    const stopping = parts.flatMap(({ cases }) => cases.filter(({ until }) => until?.metric !== undefined))
+    expect(stopping.filter(({ system }) => /^(asp|ssp|downpour|easgd-async|eamsgd)$/.test(system as string))).toEqual([])
   })
 
   it('races the agents with a replay buffer against rl-dqn', () => {

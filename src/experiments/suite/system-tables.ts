@@ -137,10 +137,11 @@ function captionOf(rows: readonly Standing[], version: number): string {
   const runs = runsOf(rows)
   const onMpi = runs.filter(({ fabric }) => fabric === 'mpi')
   const notes = [
-    runs.some(stopsAtTarget) && 'For lenet-5/mnist, only seed 1 gives a final score, because the others stop at the target.',
+    runs.some(stopsAtTarget) &&
+      'For lenet-5/mnist, synchronous systems stop at the target after seed 1, so only that seed gives their final score.',
     rows.some(({ of }) => of.workload === 'seq2seq/multi30k' && of.target === undefined) && 'seq2seq/multi30k runs only its first steps.',
     onMpi.length > 0 && onMpi.every(({ seed }) => seed === 1) && 'Processes ran with one seed.',
-    version === 1 && runs.some(({ system }) => system === 'km-lloyd') && 'The train times of km-lloyd leave out its seeding.',
+    version === 1 && runs.some(({ workload }) => workload.startsWith('kmeans/')) && 'The train times of km-lloyd leave out its seeding.',
   ]
   return [`${texts.join('; ')}.`, ...notes.filter(Boolean)].join(' ')
 }

@@ -27,7 +27,7 @@ export interface Experiment {
   /** The part that runs its cases. It has none if it uses only the runs of the table. */
   readonly part?: string
   /** Whether its verdict needs a run of the table or of another experiment. */
-  readonly borrows?: (run: Pick<Missing, 'group' | 'workload' | 'system' | 'fabric'>) => boolean
+  readonly borrows?: (run: Pick<Missing, 'group' | 'workload' | 'fabric'>) => boolean
   /** Other programs cannot change its results, so its runs need not wait for a quiet machine. */
   readonly isUntimed?: boolean
   readonly numSeeds?: number

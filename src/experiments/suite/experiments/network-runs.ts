@@ -5,6 +5,7 @@
 import { present } from '../../../base/present.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { networkProfiles } from '../../../fabric/link-costs.ts'
+import { findSystem } from '../../../systems/index.ts'
 import { type Standing, standingsOf } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import { groupCases } from '../../compare/verdict/case.ts'
@@ -37,21 +38,21 @@ function casesWith({ group, faults, ...link }: Partial<CompareCase>, systems: Pa
       ...link,
       ...extents[extent as Extent],
       ...(name !== '' && { group: name }),
-      ...(system === 'solo' ? { workers: 1 } : { workers: 8, ...(faults && { faults }) }),
+      ...(findSystem(system).isSerial ? { workers: 1 } : { workers: 8, ...(faults && { faults }) }),
       system,
     }))
   })
 }
 
-/** Only `bsp` and `asp` use their whole budget, because the experiment with a slow worker compares their final scores. */
+/** Asynchronous systems cannot stop at a score. `bsp` uses its whole budget too, because its final score is compared with that of `asp`. */
 export const linkCases = (): CompareCase[] => [
   ...casesWith(
     { group: '100 Mbit/s', network: networkProfiles['100mbit'] },
-    { whole: ['bsp'], target: [...compressing, 'solo', 'local', 'dbs', 'asp', 'ssp', 'backup'] },
+    { whole: ['bsp', 'asp', 'ssp'], target: [...compressing, 'solo', 'local', 'dbs', 'backup'] },
   ),
   ...casesWith(
     { group: '1 Gbit/s', network: networkProfiles.lan },
-    { whole: ['asp'], target: ['ssp', 'backup'], price: ['bsp', ...compressing, 'solo', 'local', 'dbs'] },
+    { whole: ['asp', 'ssp'], target: ['backup'], price: ['bsp', ...compressing, 'solo', 'local', 'dbs'] },
   ),
 ]
 
@@ -59,7 +60,7 @@ export const linkCases = (): CompareCase[] => [
 export const stragglerCases = (): CompareCase[] =>
   casesWith(
     { network: networkProfiles.lan, faults: [{ kind: 'slow', rank: -1, afterOperations: 0, factor: 3 }] },
-    { whole: ['asp'], target: ['ssp', 'backup', 'dbs'], price: ['bsp', 'topk', 'natc', 'solo', 'local'] },
+    { whole: ['asp', 'ssp'], target: ['backup', 'dbs'], price: ['bsp', 'topk', 'natc', 'solo', 'local'] },
   )
 
 /** The run that `short` would have become, if it had gone on like `learned`. */

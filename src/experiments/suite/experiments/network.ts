@@ -39,7 +39,7 @@ export const network: Experiment = {
   },
   basis: 'simulated',
   part: 'network',
-  secondsPerRun: 25,
+  secondsPerRun: 30,
   cases: linkCases,
   views: (results) => viewsOf(results, { [fast]: 'LeNet-5, 8 workers at 1 Gbit/s', [slow]: 'LeNet-5, 8 workers at 100 Mbit/s' }),
   judge(results) {
@@ -74,7 +74,7 @@ export const straggler: Experiment = {
   },
   basis: 'simulated',
   part: 'network',
-  borrows: ({ group, system }) => isInGroup(group, 'network') && ['bsp', 'asp', 'solo'].includes(system),
+  borrows: ({ group }) => isInGroup(group, 'network'),
   cases: stragglerCases,
   views: (results) => viewsOf(results, { [slowed]: 'LeNet-5, 1 of 8 workers is slow' }),
   judge(results) {

@@ -18,7 +18,7 @@ const common = {
 const workerRows = 32
 
 /** The target is looser than that of the workload, which would take an hour for these runs. */
-const target = 0.4
+const target = 0.35
 const learning = {
   ...common,
   forecast: false,
@@ -55,7 +55,7 @@ export const scaling: Experiment = {
   },
   basis: 'simulated',
   part: 'scaling',
-  secondsPerRun: 14,
+  secondsPerRun: 16,
   cases() {
     const dataParallel = (system: string, workers: number): CompareCase => {
       return { ...common, system, workers, train: { globalBatchSize: workerRows * workers }, group: 'replicas' }

@@ -54,7 +54,7 @@ it('prices the steps of a synchronous system for the link on which it did not tr
     fast,
   )
   expect(standings.map((each) => timeOf(each).value)).toEqual(Array(14).fill(25))
-  expect(standings.flatMap(({ cell }) => (cell.score ? [cell.system] : []))).toEqual(['asp', 'bsp'])
+  expect(standings.flatMap(({ cell }) => (cell.score ? [cell.system] : []))).toEqual(['asp', 'bsp', 'ssp'])
 })
 
 it.each([
