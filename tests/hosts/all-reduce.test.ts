@@ -56,6 +56,15 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     for (let rank = 0; rank < 4; rank++) expect(across(rank)).toBe((4 * length) / 2)
   })
 
+  it.each(['mpi', 'hybrid'] as const)('%s combines blocks within each host first', { ...slow, timeout: 120_000 }, async (fabric) => {
+    const job = { length: 100_000, algorithm: [70_000, 0, 9, 29_991], times: 2 }
+    const { error, results, traffic } = await launch({ fabric, workers: 4, job, mpirunArgs: [] })
+    expect(error).toBeUndefined()
+    expect(results.map((result) => result?.sum)).toEqual([10, 10, 10, 10])
+    const leaving = traffic.flatMap((each) => each?.links ?? []).filter(({ from, to }) => from < 2 && to >= 2)
+    expect(leaving.reduce((sum, { bytes }) => sum + bytes, 0)).toBe(job.times * 4 * job.length)
+  })
+
   it.each([
     ['one process per host, as many workers as slots', { workers: 4 }, [0, 0, 1, 1]],
     ['fewer workers than slots, still on both hosts', { workers: 2, threadsPerProcess: 1 }, [0, 1]],

@@ -4,7 +4,8 @@ import type { RankModule } from '../../src/fabric/launch.ts'
 
 export interface WireJob {
   readonly length: number
-  readonly algorithm: 'native' | 'ring' | 'hierarchical'
+  /** A list gives the block lengths for a reduce-scatter and an all-gather. */
+  readonly algorithm: 'native' | 'ring' | 'hierarchical' | readonly number[]
   readonly times: number
   /** The link that rank 1 takes down after the first sum. */
   readonly cut?: string
@@ -25,7 +26,14 @@ export const rankModule: RankModule<WireJob, WireResult> = {
     const started = env.now()
     for (let turn = 0; turn < job.times; turn++) {
       data.fill(env.rank + 1)
-      yield comm.start({ kind: 'allReduce', data, op: 'sum', algorithm: job.algorithm }, { waitsAtOnce: true })
+      if (typeof job.algorithm === 'string')
+        yield comm.start({ kind: 'allReduce', data, op: 'sum', algorithm: job.algorithm }, { waitsAtOnce: true })
+      else {
+        const lengths = job.algorithm
+        const block = new Float32Array(lengths[env.rank] as number)
+        yield comm.start({ kind: 'reduceScatter', data, into: block, op: 'sum', lengths }, { waitsAtOnce: true })
+        yield comm.start({ kind: 'allGather', data: block, into: data, lengths }, { waitsAtOnce: true })
+      }
       if (job.cut !== undefined && env.rank === 1 && turn === 0) execFileSync('ip', ['link', 'set', job.cut, 'down'])
     }
     return {

@@ -1,5 +1,5 @@
 import { defineSystem, option } from '../define.ts'
-import { compressed, compressedProgram } from './parts/compressed.ts'
+import { compressed, compressedProgram, correctedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if bandwidth is low and you have many workers, because it compresses the traffic in both directions.
@@ -32,6 +32,7 @@ export const bidir = defineSystem({
     'Biases, normalisation scales and running statistics are not compressed.',
     'Each worker is also the server of one block. A layer that spans several blocks is compressed separately in each.',
     'You can use any optimiser; it gets the compressed sum. The paper has only plain SGD.',
+    'With `top-k`, each worker applies the momentum of SGD itself, as in `topk`.',
   ],
   tuning:
     'The codec `signs` sends the fewest bytes. Use it with SGD without momentum, as in the paper, because momentum amplifies the corrections that arrive late. If accuracy after the same number of epochs falls, use `top-k` with a larger `share`, or `levels`.',
@@ -49,6 +50,7 @@ export const bidir = defineSystem({
       signs: { kind: 'signs' },
       levels: { kind: 'levels', bits: 8, top: 'length' },
     } as const
-    return compressedProgram(context, { ...codecs[codec], error: 'left', server: { error: 'left of all' } })
+    const program = codec === 'top-k' ? correctedProgram : compressedProgram
+    return program(context, { ...codecs[codec], error: 'left', server: { error: 'left of all' } })
   },
 })
