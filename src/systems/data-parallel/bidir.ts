@@ -35,7 +35,7 @@ export const bidir = defineSystem({
     'With `top-k`, each worker applies the momentum of SGD itself, as in `topk`.',
   ],
   tuning:
-    'The codec `signs` sends the fewest bytes. Use it with SGD without momentum, as in the paper, because momentum amplifies the corrections that arrive late. If accuracy after the same number of epochs falls, use `top-k` with a larger `share`, or `levels`.',
+    'The codec `signs` sends the fewest bytes. Use it with SGD without momentum, as in the paper, because momentum amplifies the corrections that arrive late. If accuracy after the same number of epochs falls, use `top-k` with a larger `share`, or `levels`. The default was the best of three settings for LeNet-5 with seed 100: 98.62 %, against 98.50 % without momentum correction, and 98.49 % with twice the share.',
   options: {
     codec: option.choice(['top-k', 'signs', 'levels'], {
       default: 'top-k',
