@@ -48,6 +48,9 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
   function* gatherBlocks(values: NumericArray, lengths?: BlockLengths): Task {
     if (lengths) validateLengths('gatherBlocks', lengths, values.length, worldSize)
     if (worldSize === 1) return
+    // An all-gather would make the owner of the only block send it log p times.
+    const root = lengths?.indexOf(values.length) ?? -1
+    if (root >= 0) return yield* inParts(values, 'gather', (data) => ({ kind: 'broadcast', data, root }))
     // Each round takes a part of every block, so that all workers send at the same time. Each part may be rounded up by one element.
     const rounds = Math.ceil(values.length / (stagingBytes / values.BYTES_PER_ELEMENT - worldSize))
     if (rounds === 1) return yield* gatherAtOnce(values, lengths)

@@ -16,6 +16,7 @@ import { linksByDistance, storedLinks } from './parts/stored-links.ts'
 import { followManyChains } from './parts/many-chains.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
+import { mergeOverTree } from '../shared/merge-over-tree.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { clusteringSystem } from './parts/clustering-system.ts'
 
@@ -69,7 +70,8 @@ export const hacChain = defineRoleSystem({
       const isAlone = searchesAlone(linkage, rows, site.width)
       const merges = roomForMerges(rows)
       if (!isAlone || rank === 0) yield* findMerges(isAlone ? { ...site, worldSize: 1 } : site, linkage, distance, merges)
-      if (isAlone) yield* waitForFirst(site)
+      // A collective could time out during a long search of rank 0, so the others wait for a message.
+      if (isAlone) yield* mergeOverTree(site, new Uint8Array(0))
       site.endIf(true)
       if (rank > 0) {
         yield* site.step(0, {})
@@ -120,12 +122,6 @@ function* findMerges(site: Site<LinkMemory>, linkage: Linkage, metric: Metric, m
   if (linkage === 'single') yield* growTree(site, spanningLinks(points, site.memory, site), merges)
   else if (storesPairs(linkage, site.rows, site.width)) followChain(storedLinks(points, site.memory, linkage), merges)
   else yield* followManyChains(site, wardLinks(points, site.memory, site), merges)
-}
-
-/** A collective could time out during a long search of rank 0. So the others wait for a message, which they pass down a binary tree. */
-function* waitForFirst({ rank, worldSize, send, receive }: Site): Task {
-  if (rank > 0) yield* receive()
-  for (const child of [2 * rank + 1, 2 * rank + 2]) if (child < worldSize) yield* send(child, 0, new Uint8Array(0))
 }
 
 function* growTree({ rank, worldSize, gatherBlocks }: Site, links: Pick<Links, 'nearest'>, { rows, distances }: Merges): Task {

@@ -7,6 +7,7 @@ import type { Recipe } from '../shared/recipe.ts'
 import { permutation, type Rng, word } from '../../base/rng.ts'
 import { type Site, type State, type Task, waitFor } from '../../engine/roles/role.ts'
 import type { RowNames } from '../search/parts/trials.ts'
+import { mergeOverTree } from '../shared/merge-over-tree.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
 import { fewLabelsSystem } from './parts/few-labels-system.ts'
 
@@ -65,7 +66,7 @@ export const alPool = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the accuracy on a quarter of the rows, which is held out; without `labelsPerClass`, the mean certainty of the asked rows',
-  bytesPerStep: 'the fitted models and B candidates, to each other worker',
+  bytesPerStep: 'the fitted models, and B candidates to at most three workers',
   workloads: ['active/pendigits', 'active/waveform'],
   deviations: [
     'A step asks for B rows at once, and they may be similar. The bootstrap samples of a committee keep the size of each class.',
@@ -105,11 +106,7 @@ export const alPool = defineRoleSystem({
           throw new DataError('al-pool: all rows have a label — expected unlabelled rows (set labelsPerClass to hide some labels)')
         const members = yield* fitMembers(site, models, labels, strategy === 'committee' ? options.members : 1, step)
         const own = best(yield* judgeRows(site, members, pool, strategy), B)
-        const gathered = yield* site.gather(encodeJson(own))
-        const asked = best(
-          gathered.flatMap((bytes) => decodeJson(bytes) as Candidate[]),
-          B,
-        )
+        const asked = yield* bestOfAll(site, own, B)
         state = withAsked(state, asked)
         const right = (yield* judgeRows(site, members, test, 'random')).filter(({ row, guess }) => guess === truth[row]).length
         const certainty = asked.reduce((sum, each) => sum + each.certainty / asked.length, 0)
@@ -133,7 +130,8 @@ function* fitMembers(site: Site, models: PoolModels, labels: Int32Array, count: 
   for (let member = site.rank; files.length < count; member += site.worldSize) {
     const rows = count === 1 ? labelled : drawn(site.sharedRng(member, step))
     const own = member < count ? ((yield models.fit(rows, labels)) as Uint8Array) : new Uint8Array(0)
-    files.push(...(yield* site.gather(own)))
+    if (count === 1) files.push(yield* mergeOverTree(site, own))
+    else files.push(...(yield* site.gather(own)))
   }
   return files.slice(0, count).map((bytes) => models.load(bytes))
 }
@@ -153,6 +151,11 @@ function* judgeRows(site: Site, members: readonly Predict[], rows: Int32Array, s
 
 function best(candidates: Candidate[], count: number): Candidate[] {
   return candidates.sort((a, b) => b.usefulness - a.usefulness || a.key - b.key || a.row - b.row).slice(0, count)
+}
+
+function* bestOfAll(site: Site, own: Candidate[], count: number): Task<Candidate[]> {
+  const decode = (bytes: Uint8Array) => decodeJson(bytes) as Candidate[]
+  return decode(yield* mergeOverTree(site, encodeJson(own), (...both) => encodeJson(best(both.flatMap(decode), count))))
 }
 
 /** The state has all rows that were asked for, in order, with the predictions for them at that time. */
