@@ -19,9 +19,7 @@ export interface Work extends AsyncDisposable {
 export function* explainRows(id: ExplainingId, site: ExplainingSite): Task<{ readonly state: State }> {
   const { rank, worldSize } = site
   const code = yield* waitFor(import('../../../estimators/explain/on-workers.ts'))
-  let example: Uint8Array | undefined
-  if (site.input.request === undefined)
-    [example] = yield* site.gather(rank === 0 ? yield* waitFor(code.fitExample(id, site)) : new Uint8Array(0))
+  const example = site.input.request === undefined ? yield* fromFirst(site, () => code.fitExample(id, site)) : undefined
   const work = yield* waitFor(code.openWork(id, site, example))
   const results = site.resumed ? [site.resumed['results'].values as Float64Array] : []
   let top = site.resumed?.['top'].values[0] ?? 0
@@ -40,6 +38,15 @@ export function* explainRows(id: ExplainingId, site: ExplainingSite): Task<{ rea
   }
   yield Promise.resolve(work[Symbol.asyncDispose]())
   return { state: state() }
+}
+
+/** Rank 0 computes the bytes, and all workers get them. */
+function* fromFirst(site: ExplainingSite, compute: () => Promise<Uint8Array>): Task<Uint8Array> {
+  const own = site.rank === 0 ? yield* waitFor(compute()) : []
+  const bytes = new Uint8Array(yield* site.sumOf(own.length))
+  bytes.set(own)
+  yield* site.broadcast(bytes)
+  return bytes
 }
 
 /** The fields that are equal in all these systems. */
