@@ -3,6 +3,7 @@ import { onChosenWorkers } from './launch/auto-workers.ts'
 import { fitSize } from '../systems/job-sizes.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
+import { widthOf } from '../data/sparse.ts'
 import { requireFinite } from '../data/require-finite.ts'
 import { joined } from '../data/rows/row-numbers.ts'
 import { requireLabels } from '../data/rows/unlabelled.ts'
@@ -125,8 +126,9 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, options: Readonly<Record
   const { id } = system
   const code = codeOf(system)
   const { takesWeights, takesSparse = false } = code
-  const needs = code.rowsOf?.(options) ?? code.rows ?? 'own'
-  const partition = spec.partition ?? code.partition
+  const size = isDataset(data) ? { rows: data.rows, width: widthOf(data) } : undefined
+  const needs = code.rowsOf?.(options, size) ?? code.rows ?? 'own'
+  const partition = spec.partition ?? (code.rowsOf && needs !== 'own' ? undefined : code.partition)
   if (partition !== undefined) checkPartition('fit', partition)
   if (needs !== 'own' && !('learner' in system) && partition !== undefined && partition.kind !== 'shared')
     throw new ConfigError(`fit: ${id} does not partition its rows — expected no partition with rows: '${needs}', got ${partition.kind}`)

@@ -1,6 +1,6 @@
-import { blockRange } from '../../base/block-range.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import { DataError } from '../../base/errors.ts'
+import { ofAllRows, partOfBatch, partSizes, rowsFor } from './parts/batch-shares.ts'
 import { layersOf, shapeArrays } from './parts/fitted-perceptron.ts'
 import { WeightedBatches, weightOf } from './parts/weighted-batches.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
@@ -47,6 +47,8 @@ const warmupShare = 0.05
  *
  *   for each batch:   g ← Σ over workers of the gradient of their part of the batch;   w ← Adam(w, g)
  *   after the epoch:  score the held-out rows, keep the best weights, and stop if the score no longer improves
+ *
+ * If a table has more than 2²² values and `shuffle` is on, each process stores only its own rows. The batches stay the same.
  */
 export const mlpAdam = defineRoleSystem({
   id: 'mlp-adam',
@@ -69,7 +71,7 @@ export const mlpAdam = defineRoleSystem({
   worksInKernels: true,
   takesWeights: true,
   takesSparse: true,
-  rows: 'all',
+  rowsOf: rowsFor,
   options,
   input: defineInput<Input>(),
   metric: { name: 'loss', better: 'lower' },
@@ -78,10 +80,11 @@ export const mlpAdam = defineRoleSystem({
   roles: {
     *site(site) {
       const { heldOut, tol, patience, learningRate } = site.options
-      const local = new WeightedBatches(site, learningOf(site))
+      const local = new WeightedBatches(site, learningOf(site), partSizes(site))
       const { network } = local
       const { layout, parameters, slots } = network.memory
-      const { training, validation } = heldOutRows(site, heldOut)
+      const { training, validation } = yield* heldOutRows(site, heldOut)
+      const weights = site.data.weight && (yield* ofAllRows(site, site.data.weight))
       const resumed = (name: string): number[] => Array.from(site.resumed?.[name].values ?? [])
       const [losses, scores] = [resumed('lossCurve'), resumed('validationScores')]
       const best = parameters.slice(0, heldOut > 0 ? undefined : 0)
@@ -97,7 +100,7 @@ export const mlpAdam = defineRoleSystem({
         ...curves(),
       })
 
-      const trainEpoch = epochsOf(site, local, training, sum)
+      const trainEpoch = epochsOf(site, local, training, weights, sum)
       for (let epoch = site.firstStep, goesOn = epoch < site.maxSteps; goesOn; epoch++) {
         const loss = yield* trainEpoch(epoch)
         if (loss === undefined) break
@@ -129,13 +132,13 @@ function shapeOf({ width, classes, options, input }: RoleShape<Options, Input>):
 }
 
 function learningOf(shape: RoleShape<Options>): Learning {
-  const { classes, rows, worldSize } = shape
+  const { classes } = shape
   return {
     model: perceptron(shapeOf(shape)),
     loss: classes > 2 ? 'cross-entropy' : classes > 0 ? 'binary-cross-entropy' : 'mean-squared-error',
     metric: 'loss',
     optimizer: optimizerOf(shape.options, 0),
-    batchSize: Math.ceil(Math.min(shape.options.batchSize, rows) / worldSize),
+    batchSize: Math.max(...partSizes(shape)),
   }
 }
 
@@ -152,9 +155,10 @@ function epochsOf(
   site: Site<LearningMemory, Options>,
   local: WeightedBatches,
   rows: Int32Array,
+  weights: ArrayLike<number> | undefined,
   sum: Float64Array,
 ): (epoch: number) => Task<number | undefined> {
-  const { data, rank, worldSize, statistic, options } = site
+  const { worldSize, statistic, options } = site
   const { network } = local
   const size = Math.min(options.batchSize, rows.length)
   const batches = Math.ceil(rows.length / size)
@@ -163,18 +167,17 @@ function epochsOf(
     options.learningRate === 'cosine' ? schedule.warmup(Math.ceil(warmupShare * updates), schedule.cosine()) : schedule.constant()
   // The loss of regression is half the squared error, as in scikit-learn.
   const halved = site.classes > 0 ? 1 : 2
-  const total = weightOf(data, rows) || 1
+  const total = weightOf(weights, rows) || 1
   const l2 = options.weightDecay > 0 ? 0 : (options.alpha * rows.length) / (size * total)
   const optimizer = optimizerOf(options, l2)
-  const own = blockRange(size, worldSize, rank)
+  const partOf = partOfBatch(site, size)
   const order = rows.slice()
   return function* (epoch) {
     if (options.shuffle) drawnOrder(site.seed, orderStream, epoch, rows, order)
     for (let at = network.updates - epoch * batches; at < batches; at++) {
-      const first = at * size
-      const last = Math.min(rows.length, first + size)
-      const weight = weightOf(data, order, first, last)
-      statistic[0] = yield* local.gradient(order, first + own.start, Math.min(last, first + own.end), halved * weight || 1)
+      const batch = order.subarray(at * size, (at + 1) * size)
+      const weight = weightOf(weights, batch)
+      statistic[0] = yield* local.gradient(partOf(batch), halved * weight || 1)
       if (worldSize > 1) yield* site.sum(network.memory.gradients)
       if (worldSize > 1 ? !(yield* site.sumStatistic('tree')) : site.stopRequested()) return undefined
       sum[0] += statistic[0] * weight
@@ -204,16 +207,20 @@ function idleEpochs(scores: readonly number[], tol: number): number {
 
 const listOf = (values: readonly number[]) => ({ shape: [values.length], values: Float64Array.from(values) })
 
-/** Splits the rows at random into training and validation rows. Each class keeps its share, and at least one training row. */
-function heldOutRows(site: Site, fraction: number): { readonly training: Int32Array; readonly validation: Int32Array } {
+/**
+ * Splits the rows at random. Each class keeps its share, and at least one training row.
+ * @returns the training rows of all workers, and the validation rows of this one
+ */
+function* heldOutRows(site: Site<unknown, Options>, fraction: number): Task<Record<'training' | 'validation', Int32Array>> {
   const { rows, classes, data } = site
   const order = Int32Array.from({ length: rows }, (_, row) => row)
   if (fraction === 0) return { training: order, validation: new Int32Array(0) }
   site.sharedRng(stream).shuffle(order)
+  const targets = classes > 0 ? yield* ofAllRows(site, data.targets) : undefined
   const seen = new Int32Array(Math.max(1, classes))
   const isHeld = new Uint8Array(rows)
   for (const row of order) {
-    const before = seen[classes > 0 ? data.targets[row] : 0]++
+    const before = seen[targets?.[row] ?? 0]++
     isHeld[row] = Math.floor((before + 1) * fraction) - Math.floor(before * fraction)
   }
   const validation = order.filter((row) => isHeld[row] === 1)
@@ -221,5 +228,6 @@ function heldOutRows(site: Site, fraction: number): { readonly training: Int32Ar
     throw new DataError(
       `earlyStopping: too few validation rows — expected at least 2, got ${validation.length} of ${rows} (raise validationFraction, or turn earlyStopping off)`,
     )
-  return { training: order.filter((row) => isHeld[row] === 0), validation }
+  const { start, end } = site.blocks[site.rank]
+  return { training: order.filter((row) => isHeld[row] === 0), validation: validation.filter((row) => row >= start && row < end) }
 }
