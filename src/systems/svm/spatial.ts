@@ -43,7 +43,7 @@ export const svmSpatial = defineRoleSystem({
   ],
   tuning:
     'Raise `grid` if the errors still form regions on a map. Raise `radius` or `leastRows` if the test error is far above the reported error. ' +
-    'At most `grid` workers are used.',
+    'At most `grid`² workers are used.',
   rows: 'all',
   takesWeights: true,
   options: {
@@ -64,17 +64,25 @@ export const svmSpatial = defineRoleSystem({
       const scene = openScene(site)
       /** Only rank 0 collects the local SVRs. */
       const locals = table.fromState(site.resumed)
+      const { grid } = options
+      const numCells = grid * Math.min(grid, site.maxSteps)
+      /** This worker's SVRs that no step has collected yet. */
+      const own: typeof locals = []
+      let next = site.firstStep * grid
 
-      for (let line = site.firstStep, goesOn = line < site.maxSteps; goesOn && line < options.grid; line++) {
-        const own = []
-        for (let cell = rank; cell < options.grid; cell += worldSize) {
-          const centre = Float64Array.of(cell + 0.5, line + 0.5)
+      for (let line = site.firstStep, goesOn = line < site.maxSteps; goesOn && line < grid; line++) {
+        const end = (line + 1) * grid
+        // Workers that would wait for the end of this line train cells of the next lines.
+        for (; next < Math.min(numCells, worldSize * Math.ceil(end / worldSize)); next++) {
+          if (next % worldSize !== rank) continue
+          const centre = Float64Array.of((next % grid) + 0.5, Math.floor(next / grid) + 0.5)
           own.push(scene.train(centre, scene.rowsNear(centre)))
         }
-        if (rank > 0) for (const local of own) yield* send(0, 'fit', local)
-        else
-          for (let cell = 0; cell < options.grid; cell++)
-            locals.push(cell % worldSize === 0 ? own[cell / worldSize] : yield* receive('fit', cell % worldSize))
+        for (let cell = end - grid; cell < end; cell++) {
+          const owner = cell % worldSize
+          if (rank === 0) locals.push(owner === 0 ? own.shift()! : yield* receive('fit', owner))
+          else if (owner === rank) yield* send(0, 'fit', own.shift()!)
+        }
         const total = (name: 'rows' | 'squaredErrors'): number => locals.reduce((sum, local) => sum + local[name], 0)
         goesOn = yield* site.step(Math.sqrt(total('squaredErrors') / total('rows')), () => table.toState(locals))
       }
