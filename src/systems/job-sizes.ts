@@ -37,10 +37,8 @@ const usual = (steps: number): number => Math.min(steps, 30)
 const centres: SizeOf = ({ rows, cells, k, steps }) => ({ seconds: usual(steps) * (k + 8) * (2e-9 * rows + 5e-11 * cells) })
 const products: SizeOf = ({ cells, width }) => ({ seconds: cells * (4e-9 + 2e-11 * width), syncSeconds: 1e-8 * width ** 2 })
 const itemsets: SizeOf = ({ cells }) => ({ seconds: 3e-7 * cells })
-const perOutput: SizeOf = ({ rows, cells, outputs, steps }) => ({
-  seconds: usual(steps) * outputs * (3e-8 * rows + 1e-9 * cells),
-  parts: outputs,
-})
+const perOutput: SizeOf = ({ rows, cells, outputs, steps }, { parallel }) =>
+  parallel === 'rows' ? undefined : { seconds: usual(steps) * outputs * (3e-8 * rows + 1e-9 * cells), parts: outputs }
 const linear: SizeOf = ({ rows, width, cells, outputs, steps }) => ({
   seconds: usual(steps) * (2e-8 * rows * outputs + 2e-10 * cells * (outputs + 4)),
   syncSeconds: usual(steps) * (2e-3 + 4e-9 * width * outputs),

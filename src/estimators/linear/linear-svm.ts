@@ -129,6 +129,7 @@ function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean 
   return C * (squares / data.rows + interceptScaling ** 2) <= longestRows
 }
 
+const dividesRows = (how: FitOptions): boolean => how.systemOptions?.['parallel'] === 'rows'
 const isDualSolver = (how: FitOptions): boolean => builtInOf(how)?.solvesDual === true
 
 /** Every process of `lin-dual` loads all rows. A run that began with it must resume with it. */
@@ -162,10 +163,12 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     return loss === 'hinge' ? withCorners(plan, data) : withColumns(plan, data)
   }
 
-  /** The dual solver fits each class on one worker, so it uses at most one worker per class. */
+  /** By default, the dual solver fits each class on one worker, so it uses at most one worker per class. */
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const { C, penalty, interceptScaling } = this.options
-    const isDual = how.system ? isDualSolver(how) : penalty === 'l2' && allowsDual(data, how) && suitsDual(data, C, interceptScaling)
+    const isDual = how.system
+      ? isDualSolver(how)
+      : penalty === 'l2' && (dividesRows(how) || (allowsDual(data, how) && suitsDual(data, C, interceptScaling)))
     if (!isDual) return super.learn(data, withNewton(plan, data, C, how.sampleWeight), how)
     const { outputs } = outputsOf({ classes: data.classes!.length })
     // The dual solver tests the gradients of single rows, so its tolerance is not scaled by the number of rows.
@@ -175,7 +178,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     return super.learn(
       data,
       { ...plan, system: 'lin-dual', systemOptions, seed: how.seed ?? this.options.seed },
-      atMostWorkers(outputs, how, why),
+      dividesRows(how) ? how : atMostWorkers(outputs, how, why),
     )
   }
 }

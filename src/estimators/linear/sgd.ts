@@ -98,8 +98,9 @@ function planOf(who: string, options: Omit<Required<SGDRegressorOptions>, 'loss'
   return { system: 'lin-sgd', maxSteps, seed, systemOptions: { ...systemOptions, ...penalties, ...stops, average: Number(average) } }
 }
 
-/** Every process of `lin-sgd` visits all rows, so a large dataset stays on the disk. A resumed run reads its rows as before. */
+/** If every process of `lin-sgd` visits all rows, a large dataset stays on the disk. A resumed run reads its rows as before. */
 function withPasses(data: Dataset, how: FitOptions): FitOptions {
+  if (how.systemOptions?.['parallel'] === 'rows') return how
   const isOpen = how.passes === undefined && how.resume === undefined && (how.system ?? linSgd.id) === linSgd.id
   return isOpen && isLargeOnProcesses(data, how) && !isSparse(data.features) ? { ...how, passes: true } : how
 }

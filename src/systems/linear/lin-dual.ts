@@ -1,10 +1,13 @@
 import { type DualMachine, dualKernels } from '../../base/kernels/dual-rows.ts'
 import { copyFloats, rowsInPlace } from '../shared/float-rows.ts'
 import { countedRows, dualObjective, joinMachines, layOutDual, openMachines, savedMachines } from './parts/dual-machines.ts'
+import { DataError } from '../../base/errors.ts'
 import { Segment } from '../../base/memory/segment.ts'
 import { word } from '../../base/rng.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { dualOptions } from './parts/objective-options.ts'
+import { layOutRounds, learnInRounds } from './parts/dual-rounds.ts'
+import { classesOrRows, dividesRows, parallel, warnOfIdleWorkers } from './parts/divided-rows.ts'
 import { linearSystem } from './parts/linear-system.ts'
 
 /** The budget of a step, in visits per row. Rows that are skipped leave their visits to the others. */
@@ -30,13 +33,16 @@ const orderStream = 32
  *                     αᵢ ← αᵢ − g / (|xᵢ|² + bᵢ)  clipped to its bounds; update w
  *          until    no |g| exceeds the tolerance
  *   stop when the first sweep of a step, which covers all rows, is within the tolerance
+ *
+ * With `parallel=rows`, each worker improves the multipliers of its own rows, and the changes of w are added five times per step. This is
+ * CoCoA+ (Ma et al. 2015) with momentum. It stops when the duality gap is at most `tol` times the objective.
  */
 export const linDual = defineRoleSystem({
   ...linearSystem,
   id: 'lin-dual',
   title: 'Linear SVMs by dual coordinate descent',
   module: import.meta.url,
-  summary: 'Linear SVMs by dual coordinate descent, one-vs-rest. Each worker trains some of the classes.',
+  summary: 'Linear SVMs by dual coordinate descent, one-vs-rest. Each worker trains some of the classes, or some of the rows.',
   reference: {
     authors: 'Hsieh, Chang, Lin, Keerthi, Sundararajan',
     title: 'A dual coordinate descent method for large-scale linear SVM',
@@ -46,25 +52,33 @@ export const linDual = defineRoleSystem({
   },
   rung: 'bit',
   evaluates: 'the dual objective per row, summed over the classes; it converges to minus the penalised mean loss',
-  bytesPerStep: '32(p−1)/p; once 8·(d+1)·K·2(p−1)/p',
+  bytesPerStep: '32(p−1)/p; once 8·(d+1)·K·2(p−1)/p. With `parallel=rows`, 5·8·((d+1)·K + 2)·2(p−1)/p',
   solvesDual: true,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
     'Steps are over-relaxed by a factor of up to 1.6 (Mangasarian, Musicant 1999), and large gradients are treated before small ones.',
-    'Two classes need only one SVM, so one worker trains and the others wait.',
+    'Two classes need only one SVM, so one worker trains and the others wait, unless `parallel` is `rows`.',
   ],
-  recovery: { fixedWorkers: 'each worker has the multipliers of its classes' },
-  tuning: 'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster.',
-  rows: 'all',
+  recovery: { fixedWorkers: 'each worker has the multipliers of its classes or rows' },
+  tuning:
+    'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster. `parallel=rows` divides the memory and uses all workers, but needs more steps.',
+  ...classesOrRows,
   epochsPerStep: () => visitsPerStep,
   options: {
     ...dualOptions,
     tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no gradient of the dual exceeds this; the gradients start at 1' }),
+    parallel,
   },
   metric: { name: 'dual objective', better: 'lower' },
-  layOut: layOutDual,
+  layOut: (shape, allocate) =>
+    dividesRows(shape) ? { ofRows: layOutRounds(shape, allocate) } : { ofClasses: layOutDual(shape, allocate) },
   roles: {
-    *site(site) {
+    *site(given) {
+      if (given.classes === 0) throw new DataError('lin-dual: the target cannot be learned — expected classes, got values')
+      const { ofRows, ofClasses } = given.memory
+      if (ofRows) return { state: yield* learnInRounds({ ...given, memory: ofRows }, visitsPerStep) }
+      const site = { ...given, memory: ofClasses! }
+      warnOfIdleWorkers('lin-dual', site)
       const { data, blocks, seed, memory, options } = site
       const { copied } = memory
       const kernels = dualKernels(Segment.of(copied) as Segment)

@@ -1,7 +1,7 @@
 import { layOutSgd, openSgd } from './parts/sgd-epochs.ts'
 import type { State } from '../../engine/roles/role.ts'
-import type { PlacedRows } from '../../engine/rows/batch-source.ts'
 import { defineRoleSystem } from '../define.ts'
+import { withOwnRows } from './parts/divided-rows.ts'
 import { sgdOptions } from './parts/sgd-options.ts'
 import { linearSystem } from './parts/linear-system.ts'
 
@@ -47,9 +47,8 @@ export const sgdAvg = defineRoleSystem({
   roles: {
     *site(site) {
       const { options, worldSize } = site
-      const data = rowsIn(site.data, site.range)
-      const share = data.rows / site.rows
-      const sgd = openSgd({ ...site, data, rows: data.rows })
+      const share = (site.range.end - site.range.start) / site.rows
+      const sgd = openSgd(withOwnRows(site))
 
       const sums = new Float64Array(2)
       for (let epoch = site.firstStep, goesOn = epoch < site.maxSteps; goesOn; epoch++) {
@@ -73,16 +72,3 @@ export const sgdAvg = defineRoleSystem({
     },
   },
 })
-
-/** A view of some rows, in which the first one is row 0. */
-function rowsIn(data: PlacedRows, { start, end }: { readonly start: number; readonly end: number }): PlacedRows {
-  const { features, targets, weight, sparse, width } = data
-  return {
-    ...data,
-    rows: end - start,
-    features: features.subarray(start * width, end * width),
-    targets: targets.subarray(start, end),
-    ...(weight && { weight: weight.subarray(start, end) }),
-    ...(sparse && { sparse: { ...sparse, starts: sparse.starts.subarray(start, end + 1) } }),
-  }
-}

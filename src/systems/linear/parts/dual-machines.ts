@@ -1,6 +1,5 @@
 import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import { type DualMachine, dualWords } from '../../../base/kernels/dual-rows.ts'
-import { DataError } from '../../../base/errors.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -45,10 +44,9 @@ export function countedRows({ data, rows: n, memory }: Site<DualMemory>): Int32A
   return memory.counted.subarray(0, count)
 }
 
-/** The SVMs that this worker trains, new or from a checkpoint. @throws {DataError} if the target is not a class */
+/** The SVMs that this worker trains, new or from a checkpoint. */
 export function openMachines(site: Site<DualMemory, DualOptions>): readonly ClassMachine[] {
-  const { rows: n, width: d, classes, rank, worldSize, memory, options, resumed } = site
-  if (classes === 0) throw new DataError('lin-dual: the target cannot be learned — expected classes, got values')
+  const { rows: n, width: d, rank, worldSize, memory, options, resumed } = site
   const { outputs } = outputsOf(site)
   const { l2, fitIntercept, interceptL2 } = options
   memory.kept.set((resumed?.['dual:kept']?.values as F64 | undefined) ?? [])

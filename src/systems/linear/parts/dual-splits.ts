@@ -51,8 +51,8 @@ export interface SplitResult {
   readonly weights: F64
 }
 
-/** The multipliers of the splits that a worker has solved. */
-export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOptions>) {
+/** The multipliers of the splits that a worker has solved. @param allSplits - S, if `site` has only some of the splits */
+export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOptions>, allSplits = site.options.splits) {
   const { data, rows: n, width: d, seed, memory, options, resumed } = site
   const { splits, sweeps, l2 } = options
   const { weights, scores, order, copied } = memory
@@ -86,7 +86,7 @@ export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOpti
       if (!opened[name]) {
         if (!inPlace && output === 0)
           copyFloats(data.features.subarray(start * d, end * d), data.scale, data.shift, copied.subarray(start * d))
-        startMultipliers(site, output, kept, l2 / splits, range)
+        startMultipliers(site, output, kept, l2 / allSplits, range)
         open(`multipliers:${split}:${output}`, own)
         open(name, new Float64Array(d + 1))
       }
@@ -117,7 +117,7 @@ export function openSplits(site: Site<ReturnType<typeof layOutSplits>, SplitOpti
         most = memory.largest[0]
       }
       for (let j = 0; j <= d; j++) proposal[j] = weights[j] - proposal[j]
-      return { primal: primal / splits, dual: dualObjective({ kept: own, weights: nothing, share: 0 }) / splits, weights: proposal }
+      return { primal: primal / allSplits, dual: dualObjective({ kept: own, weights: nothing, share: 0 }) / allSplits, weights: proposal }
     },
     /** ½|w|², with the intercept as a weight. */
     penaltyOf: (w: Float64Array): number => dualObjective({ kept: nothing, weights: w, share }),

@@ -3,12 +3,22 @@ import { type SgdKernels, type SgdOutput, settingWords, sgdKernels, sgdState } f
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
-import type { RoleShape, Site, State } from '../../../engine/roles/role.ts'
+import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { ShuffledPasses } from '../../../engine/rows/shuffled-passes.ts'
 import { copyFloats, rowsInPlace } from '../../shared/float-rows.ts'
 import { type LinearInput, outputsOf } from './design.ts'
-import { objectiveOf, orderStream, outputLength, positiveClass, sgdSettings, startOutputs, stateOfOutputs } from './sgd-models.ts'
+import {
+  objectiveOf,
+  orderStream,
+  outputLength,
+  packOutput,
+  positiveClass,
+  sgdSettings,
+  startOutputs,
+  stateOfOutputs,
+  unpackOutput,
+} from './sgd-models.ts'
 import type { OptionValues } from '../../define.ts'
 import type { sgdOptions } from './sgd-options.ts'
 
@@ -39,7 +49,7 @@ export function layOutSgd(shape: RoleShape<RoleShape['options'], LinearInput>, a
   }
 }
 
-/** SGD visits the first `rows` rows of `data`. */
+/** SGD visits the `range` of `data`, which has `rows` rows. */
 type SgdSite = Site<SgdMemory, OptionValues<typeof sgdOptions>, LinearInput>
 
 /** The one-vs-rest models of a worker, which SGD trains epoch by epoch. They are stored in `memory.outputs`. */
@@ -70,7 +80,7 @@ export function openSgd(site: SgdSite) {
         losses[k] += visit(order, positiveClass(classes, k), models[k])
       }
     }
-    return own.map((k) => objectiveOf(models[k], losses[k] / n, options))
+    return own.map((k) => objectiveOf(models[k], losses[k] / Math.max(1, n), options))
   }
 
   /** Stops a model, or lowers its learning rate, if its objective no longer falls. */
@@ -84,6 +94,10 @@ export function openSgd(site: SgdSite) {
     } else state[ended] = 1
   }
 
+  /** For each output: its objective, and the numbers of `packOutput`. */
+  const mixedLength = (average > 0 ? 2 : 1) * (d + 1) + 2
+  let mixed: F64 | undefined
+
   const state = (): State => stateOfOutputs(models, d, average)
   return {
     /** The indexes of the models that have not stopped. */
@@ -91,6 +105,25 @@ export function openSgd(site: SgdSite) {
     /** Trains some models for one epoch. They share each window, so that the rows are read only once. */
     learn(own: readonly number[], epoch: number): void {
       if (own.length > 0) for (const [at, objective] of epochOf(own, epoch).entries()) judge(models[own[at]], objective)
+    },
+    /**
+     * Like `learn`, but then replaces the models by their mean over all workers. As in `partialFit`, the sums of the L1 penalty restart.
+     * @param share - This worker's weight in the mean
+     */
+    *learnTogether(left: readonly number[], epoch: number, share: number): Task {
+      mixed ??= new Float64Array(outputs * mixedLength)
+      const sums = mixed.subarray(0, left.length * mixedLength)
+      const partOf = (at: number): F64 => sums.subarray(at * mixedLength, (at + 1) * mixedLength)
+      for (const [at, objective] of epochOf(left, epoch).entries()) {
+        packOutput(models[left[at]], average, partOf(at).subarray(1))
+        partOf(at)[0] = objective
+      }
+      for (let at = 0; at < sums.length; at++) sums[at] *= share
+      yield* site.sum(sums)
+      for (const [at, k] of left.entries()) {
+        unpackOutput(models[k], average, partOf(at).subarray(1))
+        judge(models[k], partOf(at)[0])
+      }
     },
     /** The lowest objective of an epoch, averaged over the models. */
     score: () => models.reduce((sum, model) => sum + model.state[best], 0) / outputs,
@@ -113,8 +146,7 @@ export function openSgd(site: SgdSite) {
 }
 
 /** For each epoch, loads one window after the other, and yields the indexes of its rows in training order. */
-function ordersFor({ data, rows, seed, memory }: SgdSite, shuffle: boolean): (epoch: number) => Iterable<Int32Array> {
-  const all = { start: 0, end: rows }
+function ordersFor({ data, rows, range: all, seed, memory }: SgdSite, shuffle: boolean): (epoch: number) => Iterable<Int32Array> {
   const order = memory.order.subarray(0, rows)
   for (let place = 0; place < order.length; place++) order[place] = place
   if (!shuffle)

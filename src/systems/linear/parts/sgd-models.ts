@@ -16,6 +16,8 @@ export const orderStream = 31
 /** Number of elements before the weights of an output. The kernel uses the first eight. */
 const words = 16
 
+const firstState = (rate: number): number[] => [1, 0, 1, rate, 0, 0, 1, 0]
+
 /** Elements of one output for `d` columns. */
 export const outputLength = (d: number): number => words + 3 * d
 
@@ -39,7 +41,7 @@ export function startOutputs(array: Float64Array, d: number, eta0: number, befor
   return Array.from({ length: array.length / length }, (_, k) => {
     const own = array.subarray(k * length, (k + 1) * length)
     const [state, weights] = [own.subarray(0, words), own.subarray(words)]
-    state.set([1, 0, 1, eta0, 0, 0, 1, 0])
+    state.set(firstState(eta0))
     if (!before) return { state, weights }
     const { coef, intercept, nextStep, lastCoef, lastIntercept } = before
     state[sgdState.step] = nextStep.values[0]
@@ -70,6 +72,30 @@ export function stateOfOutputs(outputs: readonly SgdOutput[], d: number, average
   const last = average > 0 && average < step ? arrays(0) : undefined
   const nextStep = { shape: [1], values: Float64Array.of(step) }
   return { ...arrays(average), nextStep, ...(last && { lastCoef: last.coef, lastIntercept: last.intercept }) }
+}
+
+/** Writes the next step, the intercept and the weights of an output. With `average`, the averages of the last two follow. */
+export function packOutput({ state, weights }: SgdOutput, average: number, into: Float64Array): void {
+  const d = weights.length / 3
+  into[0] = state[sgdState.step]
+  into[1] = state[sgdState.intercept]
+  for (let j = 0; j < d; j++) into[2 + j] = state[sgdState.scale] * weights[j]
+  if (average === 0) return
+  if (average >= state[sgdState.step]) return void into.copyWithin(d + 2, 1, d + 2)
+  into[d + 2] = state[sgdState.averageIntercept]
+  for (let j = 0; j < d; j++) into[d + 3 + j] = (weights[2 * d + j] + state[sgdState.averageA] * weights[j]) / state[sgdState.averageB]
+}
+
+/** Continues an output from the numbers of {@link packOutput}. It keeps its learning rate. */
+export function unpackOutput({ state, weights }: SgdOutput, average: number, from: Float64Array): void {
+  const d = weights.length / 3
+  state.set(firstState(state[sgdState.rate]))
+  state[sgdState.step] = Math.round(from[0])
+  state[sgdState.intercept] = from[1]
+  weights.fill(0).set(from.subarray(2, d + 2))
+  if (average === 0 || average >= state[sgdState.step]) return
+  state[sgdState.averageIntercept] = from[d + 2]
+  weights.set(from.subarray(d + 3), 2 * d)
 }
 
 /** The class that output `k` learns against all others; NaN for a regression. */
