@@ -3,6 +3,7 @@ import { onChosenWorkers } from './launch/auto-workers.ts'
 import { fitSize } from '../systems/job-sizes.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
+import { denseBytes } from '../data/disk/lazy-tensor.ts'
 import { widthOf } from '../data/sparse.ts'
 import { requireFinite } from '../data/require-finite.ts'
 import { joined } from '../data/rows/row-numbers.ts'
@@ -148,7 +149,14 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, options: Readonly<Record
       `fit: ${id} takes blocks of equal size — expected partition shared, iid or contiguous, got ${partition?.kind} (or set rows: 'own' in its learner)`,
     )
   }
-  return own
+  return 'stream' in system && denseBytes(data.features) <= mostStoredBytes ? withoutGenerator(own) : own
+}
+
+/** A larger generated stream is not stored. Every worker then generates all its rows while it learns. */
+const mostStoredBytes = 2 ** 28
+
+function withoutGenerator({ rows: { generator: _, ...rows }, ...others }: JobRows): JobRows {
+  return { ...others, rows }
 }
 
 /** @throws {ConfigError} unless there is one finite, non-negative weight per row, and their sum is positive */

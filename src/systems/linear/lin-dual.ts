@@ -34,7 +34,7 @@ const orderStream = 32
  *          until    no |g| exceeds the tolerance
  *   stop when the first sweep of a step, which covers all rows, is within the tolerance
  *
- * With `parallel=rows`, each worker improves the multipliers of its own rows, and the changes of w are added five times per step. This is
+ * With `parallel=rows`, each worker improves its rows’ multipliers, and the changes of w are added five times per step. This is
  * CoCoA+ (Ma et al. 2015) with momentum. It stops when the duality gap is at most `tol` times the objective.
  */
 export const linDual = defineRoleSystem({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { data, fit } from '../../../dist/index.js'
+import { data, fit as fitSystem } from '../../../dist/index.js'
 import { slowExcept } from '../../slow.ts'
 import { bytesExcept } from '../traffic.ts'
 
@@ -18,7 +18,7 @@ it.each([
   [7, { eps: 1 }, grid(70, 2, 8)],
 ])('dbscan-pds finds the labels of one worker in %i regions: %j', slowExcept(0), async (workers, systemOptions, rows) => {
   const spec = { system: 'dbscan-pds', data: rows, systemOptions, fabric: 'virtual' } as const
-  const [one, many] = [await fit({ ...spec, workers: 1 }), await fit({ ...spec, workers })]
+  const [one, many] = [await fitSystem({ ...spec, workers: 1 }), await fitSystem({ ...spec, workers })]
   expect(new Set(one.state['labels']!.values).size).toBeGreaterThan(1)
   expect(many.state).toEqual(one.state)
   expect(bytesExcept(many) / workers / rows.rows).toBeLessThan(16)

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { LinearSVC, SGDClassifier } from '../../../dist/estimators/index.js'
-import { data, fit } from '../../../dist/index.js'
+import { data, fit as fitSystem } from '../../../dist/index.js'
 import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { summedBytes } from '../traffic.ts'
@@ -42,6 +42,6 @@ it.each([
 ])('%s sends the bytes of its formula, and resumes exactly', slow, async (system, numbers) => {
   const spec = { ...byRows, system, data: sorted, maxSteps: 2 }
   const out = join(folder, system)
-  expect(summedBytes(await fit({ ...spec, maxSteps: 1, out }))).toBe(8 * numbers * 2 * 6)
-  expect((await fit({ ...spec, resume: out })).state).toEqual((await fit(spec)).state)
+  expect(summedBytes(await fitSystem({ ...spec, maxSteps: 1, out }))).toBe(8 * numbers * 2 * 6)
+  expect((await fitSystem({ ...spec, resume: out })).state).toEqual((await fitSystem(spec)).state)
 })

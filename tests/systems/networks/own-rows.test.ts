@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { data, fit } from '../../../dist/index.js'
+import { data, fit as fitSystem } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow } from '../../slow.ts'
 
@@ -16,13 +16,13 @@ it('mlp-adam learns the network of one worker if each process has only its own r
     systemOptions: { units: 2, activation: 'tanh', dropout: 0.2, heldOut: 0.1, batchSize: 7 },
     maxSteps: 2,
   }
-  const one = await fit({ ...spec, fabric: 'virtual', workers: 1 })
+  const one = await fitSystem({ ...spec, fabric: 'virtual', workers: 1 })
   const spreads = [
     { fabric: 'virtual', workers: 7 },
     { fabric: hasMpi() ? 'mpi' : 'threads', workers: 2 },
   ] as const
   for (const spread of spreads) {
-    const { state } = await fit({ ...spec, ...spread })
+    const { state } = await fitSystem({ ...spec, ...spread })
     for (const [name, { values }] of Object.entries(one.state))
       expect(Math.max(...Array.from(values, (value, at) => Math.abs(value - state[name]!.values[at]!))), name).toBeLessThan(1e-5)
   }

@@ -1,6 +1,6 @@
 /** With more than two workers, the systems for streams send along a tree, and only rank 0 scores. */
 import { expect, it } from 'vitest'
-import { data, fit, type FitRun } from '../../../dist/index.js'
+import { data, fit as fitSystem, type FitRun } from '../../../dist/index.js'
 import { slow } from '../../slow.ts'
 
 const fabric = 'virtual'
@@ -8,7 +8,7 @@ const valuesOf = ({ state }: FitRun, name: string): number[] => Array.from(state
 
 it('st-kmeans sends at most 10 bytes per row from each of eight workers', async () => {
   const rows = await data.load('moving-blobs', { rows: 3000, testRows: 0 })
-  const { traffic } = await fit({ system: 'st-kmeans', data: rows, systemOptions: { k: 5 }, maxSteps: 3, fabric, workers: 8 })
+  const { traffic } = await fitSystem({ system: 'st-kmeans', data: rows, systemOptions: { k: 5 }, maxSteps: 3, fabric, workers: 8 })
   const sent = new Float64Array(8)
   for (const { from, bytes } of traffic.links) sent[from]! += bytes
   expect(Math.max(...sent) / rows.rows).toBeLessThanOrEqual(10)
@@ -28,7 +28,7 @@ it.each([
 ])('%s resets seven workers after the drifts that one worker finds', slow, async (system, options) => {
   const rows = data.fromArrays({ features: x, target: y, classes: ['a', 'b'] })
   const learn = (workers: number) =>
-    fit({ system, data: rows, systemOptions: { ...options, onDrift: 'reset' }, maxSteps: 2, fabric, workers })
+    fitSystem({ system, data: rows, systemOptions: { ...options, onDrift: 'reset' }, maxSteps: 2, fabric, workers })
   const [one, many] = [await learn(1), await learn(7)]
   expect(valuesOf(one, 'stream:drifts')).not.toEqual([])
   for (const name of Object.keys(one.state))

@@ -221,6 +221,12 @@ describe('svm-spatial', () => {
     expect(messageBytes(run)).toBe(sent.length * (29 + 16 * 6) + 8 * 5 * sum(sent))
   })
 
+  it('uses more workers than a line has cells', slow, async () => {
+    const many = await learn({ ...local({ grid: 3 }), workers: 7 })
+    expect(many.state).toEqual((await learn(local({ grid: 3 }))).state)
+    expect(new Set(many.traffic.links.filter(({ phase }) => phase === 'post').map(({ from }) => from)).size).toBe(6)
+  })
+
   it('resumes after a line of the grid', slow, async () => {
     expect((await resumedFit(local(), 2, folder)).state).toEqual((await learn(local())).state)
   })

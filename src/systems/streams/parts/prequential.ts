@@ -21,7 +21,7 @@ const [seen, known, drifts, pending, leftOut] = [0, 1, 2, 3, 4] as const
 
 /**
  * Prequential evaluation: the learner predicts each row, the prediction is scored, and only then does the row change the model. If only
- * rank 0 gets the predictions, it scores them, and tells the others when drift resets the model.
+ * rank 0 gets the predictions, it scores them, and broadcasts whether drift resets the model.
  */
 export class Prequential {
   readonly #code: StreamCode
