@@ -128,7 +128,8 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, options: Readonly<Record
   const code = codeOf(system)
   const { takesWeights, takesSparse = false } = code
   const size = isDataset(data) ? { rows: data.rows, width: widthOf(data) } : undefined
-  const needs = code.rowsOf?.(options, size) ?? code.rows ?? 'own'
+  const sized: { rowsOf?(given: typeof options, table: typeof size): RoleRows } = code
+  const needs = sized.rowsOf?.(options, size) ?? code.rows ?? 'own'
   const partition = spec.partition ?? (code.rowsOf && needs !== 'own' ? undefined : code.partition)
   if (partition !== undefined) checkPartition('fit', partition)
   if (needs !== 'own' && !('learner' in system) && partition !== undefined && partition.kind !== 'shared')

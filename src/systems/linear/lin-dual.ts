@@ -61,7 +61,7 @@ export const linDual = defineRoleSystem({
   ],
   recovery: { fixedWorkers: 'each worker has the multipliers of its classes or rows' },
   tuning:
-    'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster. `parallel=rows` divides the memory and uses all workers, but needs more steps.',
+    'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster. `parallel=rows` divides the memory and uses all workers, but may need twenty times as many steps.',
   ...classesOrRows,
   epochsPerStep: () => visitsPerStep,
   options: {
@@ -78,7 +78,7 @@ export const linDual = defineRoleSystem({
       const { ofRows, ofClasses } = given.memory
       if (ofRows) return { state: yield* learnInRounds({ ...given, memory: ofRows }, visitsPerStep) }
       const site = { ...given, memory: ofClasses! }
-      warnOfIdleWorkers('lin-dual', site)
+      warnOfIdleWorkers('lin-dual', site, 'use lin-newton-cg for speed, or set the system option parallel=rows to divide the memory')
       const { data, blocks, seed, memory, options } = site
       const { copied } = memory
       const kernels = dualKernels(Segment.of(copied) as Segment)

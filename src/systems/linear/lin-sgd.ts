@@ -48,7 +48,7 @@ export const linSgd = defineRoleSystem({
     *site(site) {
       const { rank, worldSize, memory } = site
       const byRows = dividesRows(site)
-      if (!byRows) warnOfIdleWorkers('lin-sgd', site)
+      if (!byRows) warnOfIdleWorkers('lin-sgd', site, 'set the system option parallel=rows')
       const sgd = openSgd(byRows ? withOwnRows(site) : { ...site, range: { start: 0, end: site.rows } })
       const share = (site.range.end - site.range.start) / site.rows
       const length = outputLength(site.width)

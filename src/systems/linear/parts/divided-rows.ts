@@ -21,13 +21,11 @@ export const classesOrRows = {
 /** One worker has nothing to divide, so it always runs the serial method. */
 export const dividesRows = ({ options, worldSize }: RoleShape): boolean => options['parallel'] === 'rows' && worldSize > 1
 
-export function warnOfIdleWorkers(id: string, site: Site): void {
+export function warnOfIdleWorkers(id: string, site: Site, fix: string): void {
   const { outputs } = outputsOf(site)
   if (site.rank > 0 || site.worldSize <= outputs) return
   const models = outputs === 1 ? 'there is only one model' : 'each trains whole classes'
-  warn(
-    `${id}: only ${outputs} of ${site.worldSize} workers can compute, because ${models} (set the system option parallel=rows to use all)`,
-  )
+  warn(`${id}: only ${outputs} of ${site.worldSize} workers can compute, because ${models} (${fix})`)
 }
 
 /** A view of `site` that has only this worker's rows. Rows in memory are counted from 0, and rows on the disk keep their `range`. */
