@@ -106,9 +106,10 @@ export function rowsOf(system: AnySystem): Promise<Dataset> {
   return known
 }
 
-/** Less work for systems whose defaults are too large for these runs. */
+/** Less work or shorter steps for systems whose defaults are too large for these runs. */
 const lighter: Readonly<Record<string, WorkloadOptions>> = {
   'boost-adasampling': { systemOptions: { localRounds: 10 } },
+  downpour: { systemOptions: { serverRate: 0.01 } },
   'fl-fedavg': { systemOptions: { clients: 8, epochs: 2 }, until: { steps: 20 } },
   ig: { systemOptions: { evaluations: 50 } },
   'km-private': { systemOptions: { proofRounds: 3 } },
@@ -134,7 +135,9 @@ export async function run(system: AnySystem, options: WorkloadOptions = {}, list
 const solos = new Map<string, Promise<WholeRun>>()
 export function runSolo(system: AnySystem, microBatches: number): Promise<WholeRun> {
   const kind = `${homeOf(system)} ${microBatches} ${isExact(system)}`
-  const known = solos.get(kind) ?? run(system, { system: 'solo', workers: 1, ...(microBatches > 1 ? { train: { microBatches } } : {}) })
+  const known =
+    solos.get(kind) ??
+    run(system, { system: 'solo', systemOptions: {}, workers: 1, ...(microBatches > 1 ? { train: { microBatches } } : {}) })
   solos.set(kind, known)
   return known
 }

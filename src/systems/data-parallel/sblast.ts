@@ -75,6 +75,7 @@ export const sblast = defineRoleSystem({
     return allocate('float64', (2 + slotsOf(ruleOf(shape)).length) * length, 'search')
   },
   roleOf: (rank) => (rank === 0 ? 'coordinator' : 'replica'),
+  hasCompanion: () => true,
   rows: 'all',
   roles: {
     *coordinator(site) {

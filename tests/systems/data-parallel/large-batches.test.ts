@@ -74,11 +74,10 @@ describe('sblast', () => {
       expect(distance(await learn({ fabric, workers: 4, faults: [{ rank: 2, ...fault }] }), alone)).toBeLessThan(1e-5)
   })
 
-  it('fails clearly when no worker is left', async () => {
+  it('continues on worker 0 if the only other worker is lost', async () => {
     const faults = [{ rank: 1, kind: 'crash', afterOperations: 3 }] as const
-    await expect(learn({ fabric: 'virtual', workers: 2, faults })).rejects.toThrow(
-      /no worker is left .* \(set out, so that the next run writes checkpoints/,
-    )
+    const { summary } = await learn({ fabric: 'virtual', workers: 2, faults, until: { steps: 2 } })
+    expect(summary).toMatchObject({ status: 'done', steps: 2 })
   })
 
   it.runIf(hasMnist)('takes a quarter of the time on four replicas, and balances the load if one is slow', slow, async () => {
@@ -86,13 +85,13 @@ describe('sblast', () => {
     const rows = await workloadData(workloads['mlp/mnist']!, trial.rows, { testRows: 100 })
     const secondsOf = async (workers: number, more: Pick<TrainSpec, 'faults' | 'systemOptions'> = {}) =>
       (await runWorkload('mlp/mnist', { ...trial, workers, ...more }, {}, rows)).summary.trainSeconds
-    const alone = await secondsOf(2)
-    const faults = [{ rank: 4, kind: 'slow', afterOperations: 0, factor: 4 }] as const
+    const alone = await secondsOf(1)
+    const faults = [{ rank: 3, kind: 'slow', afterOperations: 0, factor: 4 }] as const
     // Each run of a graph also takes a fixed time, however few rows it has.
     const slack = 1.25
-    expect(await secondsOf(5)).toBeLessThan((slack * alone) / 4)
-    expect(await secondsOf(5, { faults })).toBeLessThan((slack * alone) / 3.25)
-    expect(await secondsOf(5, { faults, systemOptions: { portions: 4 } })).toBeGreaterThan((1.5 * alone) / 3.25)
+    expect(await secondsOf(4)).toBeLessThan((slack * alone) / 4)
+    expect(await secondsOf(4, { faults })).toBeLessThan((slack * alone) / 3.25)
+    expect(await secondsOf(4, { faults, systemOptions: { portions: 4 } })).toBeGreaterThan((1.5 * alone) / 3.25)
   })
 
   it('resumes in the middle of a line search', slow, async () => {

@@ -53,6 +53,11 @@ describe('asynchronous systems', () => {
   })
 })
 
+it('downpour learns with its default rate', slow, async () => {
+  const { summary } = await run({ system: 'downpour', fabric: 'virtual', workers: 3, until: { steps: 120 } })
+  expect(summary.finalMetric).toBeGreaterThan(0.75)
+})
+
 it.each([
   ['diloco', { outerMomentum: 0.9 }],
   ['downpour', { serverRate: 0.01 }],
@@ -80,7 +85,7 @@ describe('sharded servers', () => {
     const alone = flat(await sblast({ ...small, workers: 1 }))
     for (const [n, afterOperations] of [5, 9, 17, 24, 31, 38].entries()) {
       const faults = [{ rank: 2, kind: 'crash', afterOperations }, ...slowed(1, 6).faults] as const
-      const learned = flat(await sblast({ ...small, workers: 4 + (n % 4), faults }))
+      const learned = flat(await sblast({ ...small, workers: 3 + (n % 4), faults }))
       expect(Math.hypot(...learned.map((value, at) => value - alone[at]!))).toBeLessThan(1e-5)
     }
   })

@@ -130,9 +130,8 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
       seeds: 1,
       figures: { longer: { says: '# times the time of a perfect balance', atMost: 1.15 } },
       async observe({ own }) {
-        // Rank 0 computes no portions.
-        const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, steps: 5, workers: 2 } as const
-        return { longer: 3.25 * timesAsFast(await own.run(trial), await own.run({ ...trial, workers: 5, faults: slowWorker(4, 4) })) }
+        const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, steps: 5, workers: 1 } as const
+        return { longer: 3.25 * timesAsFast(await own.run(trial), await own.run({ ...trial, workers: 4, faults: slowWorker(3, 4) })) }
       },
     }),
     {

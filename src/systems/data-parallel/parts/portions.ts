@@ -170,7 +170,7 @@ export class Portions {
     return [...this.#helpers].flatMap(([rank, helper]) => (isFast(helper) ? rank : []))
   }
 
-  /** The last rank may be a second thread of rank 0, whose link already carries whole vectors. */
+  /** The last rank may be the companion of rank 0, whose link already carries whole vectors. */
   #serversAmong(fast: readonly number[]): readonly number[] {
     return fast.length > 1 ? fast.filter((rank) => rank !== this.#site.worldSize - 1) : fast
   }
