@@ -68,11 +68,12 @@ function listCommands(command, path, commands) {
   for (const each of command.commands) for (const name of [each.name(), ...each.aliases()]) listCommands(each, `${path} ${name}`, commands)
 }
 
-/** The options of a system, as `name=default` and `name:choice`. */
+/** The options of a system, as `name=default` and `name:choice`. A former default counts as long as resumed runs keep it. */
 const optionsOf = ({ options }) =>
   joined(
-    Object.entries(options).flatMap(([name, { default: byDefault, choices = [] }]) => [
+    Object.entries(options).flatMap(([name, { default: byDefault, formerDefault, choices = [] }]) => [
       `${name}=${typeof byDefault === 'object' ? JSON.stringify(byDefault) : byDefault}`,
+      ...(formerDefault === undefined ? [] : [`${name}=${formerDefault}`]),
       ...choices.map((choice) => `${name}:${choice}`),
     ]),
   )
