@@ -8,15 +8,22 @@ import { readText } from '../../base/memory/machine.ts'
 export interface HostOptions {
   /** Limits each link in each direction, such as `100mbit` (default: no limit). */
   readonly rate?: string
+  /** The delay of a packet between two hosts, in ms. It needs `/dev/net/tun` (default: none). */
+  readonly latencyMs?: number
   /** The `PATH` of all hosts, which selects their Open MPI (default: that of this process). */
   readonly path?: string | undefined
 }
 
 const remoteShell = fileURLToPath(new URL('./remote-shell.js', import.meta.url))
+const delayLine = fileURLToPath(new URL('./delay-line.js', import.meta.url))
 const run = (program: string, ...args: string[]): string => execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' })
 let clusters = 0
 
 export const addressesOf = (count: number): string[] => Array.from({ length: count }, (_, host) => `10.77.0.${host + 1}`)
+
+/** Commands for the file `before` of a host, after which its logins read this limit from their control group. Nothing enforces it. */
+export const reportedMemory = (bytes: number): string =>
+  `mount -t tmpfs limits /sys/fs/cgroup && echo ${bytes} >/sys/fs/cgroup/memory.max && echo 0 >/sys/fs/cgroup/memory.current`
 
 /**
  * Hosts on one switch, emulated with namespaces. Each has its own name, address, process ids, shared memory and {@link local} folder. All
@@ -36,9 +43,10 @@ export class EmulatedHosts implements Disposable {
   readonly mpirunArgs = ['--mca', 'plm_rsh_agent', join(this.shared, 'agent.sh')] as const
   readonly #switch = `tutti-${process.pid}${clusters++}`
   readonly #servers: ChildProcess[] = []
+  readonly #delayLines: ChildProcess[] = []
   readonly #variables: readonly string[]
 
-  constructor(count: number, { rate, path = process.env['PATH'] }: HostOptions = {}) {
+  constructor(count: number, { rate, latencyMs, path = process.env['PATH'] }: HostOptions = {}) {
     this.addresses = addressesOf(count)
     this.names = this.addresses.map((_, host) => `${this.#switch}-${host + 1}`)
     this.#variables = [`PATH=${path}`, `HOME=${process.env['HOME']}`, `TMPDIR=${this.local}/tmp`]
@@ -48,7 +56,7 @@ export class EmulatedHosts implements Disposable {
       run('ip', 'netns', 'add', this.#switch)
       run('ip', '-n', this.#switch, 'link', 'add', 'switch', 'up', 'type', 'bridge')
       for (const host of this.names.keys()) {
-        this.#connect(host, rate)
+        this.#connect(host, rate, latencyMs)
         this.#boot(host)
       }
     } catch (error) {
@@ -105,7 +113,7 @@ export class EmulatedHosts implements Disposable {
 
   close(): void {
     // The end of a host's first process ends all its others.
-    for (const server of this.#servers) server.kill('SIGKILL')
+    for (const child of [...this.#servers, ...this.#delayLines]) child.kill('SIGKILL')
     for (const name of [...this.names, this.#switch]) spawnSync('ip', ['netns', 'delete', name])
     rmSync(this.shared, { recursive: true, force: true, maxRetries: 5 })
   }
@@ -114,10 +122,11 @@ export class EmulatedHosts implements Disposable {
     this.close()
   }
 
-  #connect(host: number, rate: string | undefined): void {
+  #connect(host: number, rate: string | undefined, latencyMs: number | undefined): void {
     const name = this.names[host] as string
     run('ip', 'netns', 'add', name)
-    this.ip(host, 'link', 'add', this.link, 'type', 'veth', 'peer', 'name', `port${host}`, 'netns', this.#switch)
+    if (latencyMs) this.#addDelayedLink(host, latencyMs / 2)
+    else this.ip(host, 'link', 'add', this.link, 'type', 'veth', 'peer', 'name', `port${host}`, 'netns', this.#switch)
     this.ip(host, 'addr', 'add', `${this.addresses[host]}/24`, 'dev', this.link)
     this.ip(host, 'link', 'add', 'docker0', 'type', 'bridge')
     this.ip(host, 'addr', 'add', '172.17.0.1/16', 'dev', 'docker0')
@@ -128,6 +137,16 @@ export class EmulatedHosts implements Disposable {
     this.ip(host, 'link', 'set', this.link, 'gso_max_size', '24000')
     // A token bucket. Its `latency` is the longest time that a packet may wait in it, not a delay.
     run('tc', '-n', name, 'qdisc', 'add', 'dev', this.link, 'root', 'tbf', 'rate', rate, 'burst', '32kb', 'latency', '50ms')
+  }
+
+  #addDelayedLink(host: number, delayMs: number): void {
+    const [name, port] = [this.names[host] as string, `port${host}`]
+    const line = [process.execPath, delayLine, String(delayMs), this.link, port]
+    this.#delayLines.push(spawn('ip', ['netns', 'exec', name, ...line], { stdio: ['pipe', 'ignore', 'inherit'] }))
+    run('timeout', '60', 'sh', '-c', `until ip -n ${name} link show ${port}; do sleep 0.05; done`)
+    // A process copies each packet, so large ones save much time.
+    for (const link of [this.link, port]) this.ip(host, 'link', 'set', link, 'mtu', '24000')
+    this.ip(host, 'link', 'set', port, 'netns', this.#switch)
   }
 
   #boot(host: number): void {
