@@ -1,44 +1,32 @@
 import { present } from '../base/present.ts'
-import { onChosenWorkers, type AutoOptions, usefulWorkers } from './launch/auto-workers.ts'
+import { onChosenWorkers } from './launch/auto-workers.ts'
 import { trainingSize } from '../systems/job-sizes.ts'
-import { findSystem } from '../systems/index.ts'
-import { frameRows } from '../engine/buffers/buffers.ts'
-import { countBytes } from '../base/memory/allocate.ts'
-import { layOutFlat, layOutShared } from '../engine/trainer/rank-memory.ts'
-import { letterMemory } from '../engine/program/replay-buffer.ts'
-import { largestBlock } from '../engine/rows/row-plan.ts'
 import { expectedBytesPerStep } from '../engine/dry-run/step-bytes.ts'
 import { metricOf } from '../nn/metrics.ts'
 import { keepRows } from '../engine/rows/data-reference.ts'
 import type { TrainJob } from '../engine/job/job.ts'
-import { ConfigError, MemoryError, TuttiError } from '../base/errors.ts'
-import { formatBytes } from '../base/text/format.ts'
-import { maximumSegmentBytes } from '../base/memory/segment.ts'
+import { ConfigError, TuttiError } from '../base/errors.ts'
 import { warningScope } from '../base/warn.ts'
-import { trainingNeeds } from '../engine/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
-import { planMemory } from './launch/plan-memory.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import type { JobPlan, PlanJob } from './launch/job-planner.ts'
 import type { Described } from './launch/run-config.ts'
 import { type ModelsOf, runJob } from './launch/run-job.ts'
-import { rowOrderOf } from './launch/same-rows.ts'
 import { backendAhead, threadsAhead } from './launch/threads-ahead.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './agents/train-agent.ts'
 import { ownersOf } from './owners.ts'
 import { measureCosts, type MeasureOptions } from './plan/measured-costs.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
-import { planTraining, prepareModelAndRows, recipeOf, type TrainPlan } from './prepare/train-plan.ts'
+import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
 import { olderModel } from './prepare/older-model.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 import { bestModel, lastModel, type TrainRun, trainRunOf } from './train-result.ts'
 import { keepPrepared, shareOutPasses } from './prepare/use-workers.ts'
-import { choosesOnHosts } from '../fabric/host-choice.ts'
+import { trainingMemory, withBatchLimit } from './launch/training-limits.ts'
 import { StoredWeights } from './launch/stored-weights.ts'
-import { backendBytes } from './launch/backend-bytes.ts'
 
 export type { TrainRun }
 
@@ -63,17 +51,6 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
   using _kept = keepPrepared(prepared.rows, spec, options.signal)
   const sizeOf = () => trainingSize(prepared)
   return await onChosenWorkers(withBatchLimit(spec), sizeOf, (chosen) => trainPrepared(chosen, prepared, options))
-}
-
-/** With fewer rows of a batch, a worker would do little but communicate. */
-const leastBatchRows = 4
-
-/** Limits the workers that tutti chooses on hosts, unless the system scales the batch with them. */
-function withBatchLimit(spec: TrainSpec): TrainSpec & AutoOptions {
-  if (!choosesOnHosts(spec)) return spec
-  const system = findSystem(spec.system ?? 'bsp')
-  if (system.kind === 'deep' && system.recipe) return spec
-  return { ...spec, [usefulWorkers]: recipeOf({}, spec, {}, 1).globalBatchSize / leastBatchRows }
 }
 
 async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepareModelAndRows>, options: RunOptions): Promise<TrainRun> {
@@ -142,18 +119,7 @@ export async function describeTraining(
 ): Promise<{ readonly plan: TrainPlan; readonly described: Described }> {
   const { model, spread, data } = plan
   // This check comes first, because `expectedBytesPerStep` reserves address space for the arrays of a worker.
-  requireModelFits(plan)
-  const ofBackend = backendBytes(plan.job, spread)
-  const { job, ...memory } = planMemory({
-    job: plan.job,
-    system: model.name,
-    spread,
-    hasBackend: true,
-    takesPasses: 'shuffled',
-    prefersPasses: rowOrderOf(spec.resume).inPasses === true,
-    needsOf: trainingNeeds,
-    heapBytes: (each) => orderBytes(each) + ofBackend,
-  })
+  const { job, ...memory } = trainingMemory(plan, spec.resume)
   return {
     plan: { ...plan, job },
     described: {
@@ -178,30 +144,6 @@ export async function describeTraining(
 /** The part of a row that a batch of texts computes on average. */
 function textShare({ rows: { lengths, width } }: TrainJob): number {
   return lengths ? lengths.reduce((sum, length) => sum + length, 0) / lengths.length / width : 1
-}
-
-/** A worker sorts its rows for every epoch, with four int32 for each row. */
-function orderBytes({ rows: plan, partition }: TrainJob): number {
-  return plan.windowRows === undefined ? 16 * (partition.kind === 'shared' ? plan.rows : largestBlock(plan)) : 0
-}
-
-/** @throws {MemoryError} if the buffers of the workers in one process do not fit into one segment */
-function requireModelFits({ job, spread, model }: TrainPlan): void {
-  const own = Array.from({ length: spread.workers }, (_, rank) =>
-    countBytes((allocate) => {
-      layOutFlat(job, rank, spread.workers, allocate)
-      letterMemory(job.program, rank, frameRows(job, spread.workers, rank), allocate)
-    }),
-  )
-  const shared = countBytes((allocate) => layOutShared(job, spread.workers, false, allocate))
-  const perProcess = shared + Math.max(...own) * spread.threadsPerProcess
-  if (perProcess > maximumSegmentBytes) {
-    const ranks = spread.threadsPerProcess === 1 ? 'one worker' : `${spread.threadsPerProcess} workers in one process`
-    throw new MemoryError(
-      `memory: ${model.name} is too large for ${ranks} — expected at most ${formatBytes(maximumSegmentBytes)} of parameters, gradients and optimiser state, got ${formatBytes(perProcess)} (use a smaller model${spread.threadsPerProcess === 1 ? '' : ', or fewer workers per process'}, or split it over more processes with system fsdp and fabric mpi)`,
-      { askedBytes: perProcess, freeBytes: maximumSegmentBytes },
-    )
-  }
 }
 
 /** The options of the run that the record keeps, with their defaults filled in. */

@@ -327,8 +327,14 @@ export const runOptions: readonly RunOption[] = [
 
 const plannedTraining = ['globalBatchSize', 'microBatches', 'intraOpThreads', 'driver', 'backend', 'precision'] as const
 
+/** The flags with which `tutti plan` measures real hosts. */
+export const plannedHosts = ['hosts', 'hostsFrom', 'threadsPerProcess', 'memory', 'ports', 'kit', 'mpirunArg'] as const
+
 /** The settings of `tutti plan`. */
-export type PlanSettings = Pick<RunSettings, 'workload' | 'rows' | 'workers' | 'fabric' | 'network' | (typeof plannedTraining)[number]>
+export type PlanSettings = Pick<
+  RunSettings,
+  'workload' | 'rows' | 'workers' | 'fabric' | 'network' | (typeof plannedTraining | typeof plannedHosts)[number]
+>
 
 /** Options of `tutti plan`. */
 export const planOptions: readonly RunOption[] = [
@@ -339,7 +345,9 @@ export const planOptions: readonly RunOption[] = [
   ...tableOf(
     'Workers and fabric:',
     ofTrain({
-      workers: { doc: 'number of workers; auto means the cores of this machine, but at least 2 (default: auto)' },
+      workers: {
+        doc: 'number of workers; auto means the slots of the hosts, or the cores of this machine, but at least 2 (default: auto)',
+      },
       network: {
         ...spreading.network,
         doc: `plan for one worker per machine, with this network: ${networks} (default: threads on this machine)`,
@@ -347,6 +355,7 @@ export const planOptions: readonly RunOption[] = [
       fabric: { ...fabric, doc: `list only systems that run on this fabric: ${fabricNames.join(', ')}` },
     }),
   ),
+  ...tableOf('Real hosts, which are measured:', Object.fromEntries(plannedHosts.map((name) => [name, spreading[name]]))),
   ...tableOf('Training (overrides the workload):', Object.fromEntries(plannedTraining.map((name) => [name, training[name]]))),
 ]
 

@@ -20,6 +20,7 @@ import type { TrainJob } from '../job/job.ts'
 import { representatives } from '../program/representatives.ts'
 import { SimulatedRank, type Span } from './simulated-rank.ts'
 import { StoreClocks } from '../parameter-server/store-clocks.ts'
+import { UnequalRank } from './unequal-rank.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** A simulated run. */
@@ -32,14 +33,29 @@ export interface Simulated {
   readonly traffic: readonly TrafficCounters[]
 }
 
+/** The times of real workers, which replace the formulas. */
+export interface MeasuredRanks {
+  /** The factor on the costs of each rank. */
+  readonly slowness: readonly number[]
+  /** The least time of an operation among `size` ranks, after all have started it. */
+  secondsOf(operation: Operation, size: number): number
+}
+
 /** Runs the Program of a job on `worldSize` ranks that compute nothing. @throws the reason of `signal` soon after it was aborted */
-export async function simulate(job: TrainJob, worldSize: number, links: VirtualCosts, signal?: AbortSignal): Promise<Simulated> {
+export async function simulate(
+  job: TrainJob,
+  worldSize: number,
+  links: VirtualCosts,
+  signal?: AbortSignal,
+  measured?: MeasuredRanks,
+): Promise<Simulated> {
   const { program } = job
   const world = new VirtualWorld()
   const everybody = upTo(worldSize)
-  const standsIn = representatives(program, worldSize)
+  const alike = representatives(program, worldSize)
+  const standsIn = measured ? bySlowness(alike, measured.slowness) : alike
   const simulated = [...new Set(standsIn)]
-  const isSampled = simulated.length < worldSize
+  const isSampled = simulated.length < worldSize || measured !== undefined
   const hosts = simulated.map(() => 0)
   const costs = isSampled ? { ...links, collectives: { latencySeconds: 0, secondsPerByte: 0 } } : links
   const group = new VirtualGroup(world, simulated, hosts, costs, undefined, false)
@@ -56,8 +72,9 @@ export async function simulate(job: TrainJob, worldSize: number, links: VirtualC
   const ranks = simulated.map((rank, index) => {
     const traffic = new TrafficCounter()
     const inner = new GroupCommunicator(new VirtualChannel(group, index, true), traffic, 60_000)
-    const member = { rank, traffic, group, links, groupings: Object.values(program.groups ?? {}) }
-    return new SimulatedRank(shared, rank, (isSampled ? new SampledCommunicator(member, everybody, inner) : inner) as Communicator, traffic)
+    const member = { rank, traffic, group, links, measured, groupings: Object.values(program.groups ?? {}) }
+    const comm = (isSampled ? new SampledCommunicator(member, everybody, inner) : inner) as Communicator
+    return measured ? new UnequalRank(shared, rank, comm, traffic, measured.slowness) : new SimulatedRank(shared, rank, comm, traffic)
   })
   const outcomes = await world.run(
     ranks.map(function* (machine): RankTask<number> {
@@ -79,6 +96,12 @@ export async function simulate(job: TrainJob, worldSize: number, links: VirtualC
   }
 }
 
+/** Lets a rank stand only for those that are equally fast. */
+function bySlowness(standsIn: readonly number[], slowness: readonly number[]): number[] {
+  const keys = standsIn.map((first, rank) => `${first} ${slowness[rank]}`)
+  return keys.map((key) => keys.indexOf(key))
+}
+
 function togetherIn(spans: readonly Span[]): number {
   let [sum, any, end] = [0, 0, 0]
   for (const [from, to] of spans.toSorted(([a], [b]) => a - b)) {
@@ -96,13 +119,14 @@ interface Member {
   /** All simulated ranks. Their own collectives are free, because they only synchronise. */
   readonly group: VirtualGroup
   readonly links: VirtualCosts
+  readonly measured: MeasuredRanks | undefined
   /** The groupings of the Program that the rank has not yet split off. */
   readonly groupings: (readonly (readonly number[])[])[]
 }
 
 /**
  * The communicator of a simulation in which only some ranks run. The others are assumed to be ready whenever they are needed.
- * A collective takes the time of its formula for all ranks.
+ * A collective takes its measured time, or that of its formula for all ranks.
  */
 class SampledCommunicator implements Pick<Communicator, 'rank' | 'size' | 'start' | 'startSplit'> {
   readonly rank: number
@@ -123,9 +147,23 @@ class SampledCommunicator implements Pick<Communicator, 'rank' | 'size' | 'start
   }
 
   start(operation: Operation, { phase = operation.kind }: StartOptions = {}): Request {
-    const { rank, group, traffic, links } = this.#member
+    const { group, links, measured } = this.#member
     if (operation.kind !== 'send' && operation.kind !== 'recv')
-      return group.world.spawn(this.#collective(withBestAlgorithm(operation, this.size, links), phase), { label: operation.kind })
+      return group.world.spawn(this.#collective(measured ? operation : withBestAlgorithm(operation, this.size, links), phase), {
+        label: operation.kind,
+      })
+    const message = this.#message(operation, phase)
+    const seconds = measured?.secondsOf(operation, this.size)
+    return seconds ? group.world.spawn(this.#atLeast(seconds, message), { label: operation.kind }) : message
+  }
+
+  *#atLeast(seconds: number, message: Request): Steps {
+    this.#member.group.world.advance(seconds)
+    yield message
+  }
+
+  #message(operation: Exclude<Operation, CollectiveOperation>, phase: string): Request {
+    const { rank, group, traffic } = this.#member
     const peer = this.#ranks[operation.kind === 'send' ? operation.to : operation.from] as number
     const at = this.#simulated.indexOf(peer)
     if (at >= 0) return this.#inner.start(operation.kind === 'send' ? { ...operation, to: at } : { ...operation, from: at }, { phase })
@@ -135,12 +173,13 @@ class SampledCommunicator implements Pick<Communicator, 'rank' | 'size' | 'start
   }
 
   *#collective(operation: CollectiveOperation, phase: string): Steps {
-    const { rank, group, traffic, links } = this.#member
+    const { rank, group, traffic, links, measured } = this.#member
     const { world, ports } = group
     traffic.link(rank, rank, phase).bytes += loadOf(operation, this.size).bytes
-    traffic.phase(phase).algorithm = plannedTraffic(operation, 0, this.size, []).algorithm
+    if (!measured) traffic.phase(phase).algorithm = plannedTraffic(operation, 0, this.size, []).algorithm
     yield this.#inner.start({ kind: 'barrier' })
-    world.advance(ports.share([rank], collectiveSeconds(operation, this.size, links), world.now) - world.now)
+    const seconds = measured?.secondsOf(operation, this.size) ?? collectiveSeconds(operation, this.size, links)
+    world.advance(ports.share([rank], seconds, world.now) - world.now)
   }
 
   startSplit(color: number, key: number): ReturnType<Communicator['startSplit']> {

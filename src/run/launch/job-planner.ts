@@ -184,7 +184,7 @@ export class JobPlanner<Plan extends JobPlan> {
 }
 
 /** The pool reads these options before planning checks them. */
-function checkHostOptions(spec: JobSpec): void {
+export function checkHostOptions(spec: JobSpec): void {
   requireOptions('hosts', pickWorkerOptions(spec), spreadOptions)
   const { workers, minWorkers = 1, hostsFrom } = spec
   const fabric = fabricOf(spec)

@@ -19,17 +19,16 @@ import { bindBatch } from '../../nn/graph/bind.ts'
 import { isBusy, type Measured, readMeasured, writeMeasured } from '../../nn/runtime/choice/measured.ts'
 import { planKey } from '../../nn/runtime/choice/plan-cache.ts'
 import { takeTurn } from '../../nn/runtime/turn.ts'
-import { frameRows } from '../../engine/buffers/buffers.ts'
 import { specsOf } from '../../engine/exchange/coded-sum.ts'
-import { runsOf } from '../../engine/program/frames.ts'
-import { distinctRanks } from '../../engine/program/representatives.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { hasCoresBeside } from '../../engine/exchange/overlap.ts'
 import { codingCost, hasServer } from '../../engine/compression/coding-cost.ts'
 import type { CodecSpec } from '../../engine/compression/table.ts'
 import type { Cost } from '../../engine/job/virtual-costs.ts'
 import type { TimedTask, Timing, TimingJob } from './timing-rank.ts'
-import { availableCores } from '../../base/memory/machine.ts'
+import { availableCores, machineMemory } from '../../base/memory/machine.ts'
+import { largeModelBytes } from '../../data/disk/disk-arrays.ts'
+import { affordable, type Piece, piecesOf, pieceTimes, sampleLayout, samplePiece, type SpreadJob } from './piece-costs.ts'
 
 /** Options of {@link measureCosts}. */
 export interface MeasureOptions {
@@ -43,12 +42,6 @@ export interface MeasureOptions {
   readonly remember?: boolean | undefined
 }
 
-/** A job and its number of workers. */
-export interface SpreadJob {
-  readonly job: TrainJob
-  readonly workers: number
-}
-
 /** Returns a job with its costs, and those of its links, while `together` of its workers compute at the same time. */
 export type CostsOf = (job: TrainJob, together: number) => { readonly job: TrainJob; readonly links: VirtualCosts }
 
@@ -58,6 +51,11 @@ const timings: Measured<Timing> = {
   field: 'timings',
   isValue: (value): value is Timing => ['together', 'alone'].every((name) => Number.isFinite((value as Record<string, unknown>)?.[name])),
 }
+
+/** A thread that times a whole model holds up to this many arrays of its size. */
+const timedCopies = 16
+/** So many subgraphs of a large model suffice to estimate the others. */
+const sampledPieces = 8
 
 const sharedFile = new AsyncLocalStorage<string>()
 
@@ -75,12 +73,17 @@ export async function measureCosts(jobs: readonly SpreadJob[], options: MeasureO
   const cores = availableCores()
   const threads = Math.min(workers, cores)
   const { job: first } = jobs[0] as SpreadJob
-  const { layout, globalBatchSize, intraOpThreads } = first
+  const { globalBatchSize, intraOpThreads } = first
+  const { freeBytes } = machineMemory()
+  // Of a large model, only samples are timed.
+  const isLarge = 4 * first.layout.wholeLength >= Math.min(largeModelBytes, freeBytes / threads / timedCopies)
+  const layout = isLarge ? sampleLayout() : first.layout
   // The batch of many workers may not fit into this machine, so one worker is timed on a part of it.
   const rows = Math.min(globalBatchSize, Math.max(256, Math.ceil(globalBatchSize / workers)))
   const sumsBeside = network !== undefined || hasCoresBeside(workers, intraOpThreads)
   const shared = {
-    ...pick(first, 'layout', 'optimizer', 'seed', 'driverPlan', 'intraOpThreads'),
+    ...pick(first, 'optimizer', 'seed', 'driverPlan', 'intraOpThreads'),
+    layout,
     sumsBeside,
     rows,
     width: first.rows.width,
@@ -97,11 +100,17 @@ export async function measureCosts(jobs: readonly SpreadJob[], options: MeasureO
   const [update, sum, gather] = [add({ do: 'update' }), add({ do: 'add' }), add({ do: 'gather' })]
   const beside = sumsBeside ? add({ do: 'sum beside' }) : undefined
   const exchanges = (['sum', 'send'] as const).map((kind) => [1, layout.length].map((length) => add({ do: kind, length })))
-  const pieces = new Map<TrainJob, ReadonlyMap<string, { readonly rows: number; readonly key: string }>>()
+  const pieces = new Map<TrainJob, ReadonlyMap<string, Piece>>()
+  const pieceKeys = new Map<Piece, string>()
+  const addPieces = (own: readonly Piece[]): void => {
+    for (const [n, key] of addInTurn(own.map((piece) => ({ do: 'run', ...piece }))).entries()) pieceKeys.set(own[n]!, key)
+  }
+  if (isLarge) addPieces([samplePiece()])
   for (const each of jobs) {
-    const own = [...piecesOf(each.workers > 1 ? each : { ...each, job: { ...each.job, globalBatchSize: rows } })]
-    const keys = addInTurn(own.map(([, piece]) => ({ do: 'run', ...piece })))
-    pieces.set(each.job, new Map(own.map(([name, { rows: ofPiece }], n) => [name, { rows: ofPiece, key: keys[n] as string }])))
+    const own = piecesOf(each.workers > 1 ? each : { ...each, job: { ...each.job, globalBatchSize: rows } })
+    pieces.set(each.job, own)
+    if (!isLarge) addPieces([...own.values()])
+    else if (pieceKeys.size < sampledPieces) addPieces(affordable([...own.values()], freeBytes / threads))
     await takeTurn(options.signal)
   }
   const codingOf = (codec: CodecSpec): string[] =>
@@ -136,9 +145,10 @@ export async function measureCosts(jobs: readonly SpreadJob[], options: MeasureO
       add: per(sum, layout.length),
       'hand over': { perCall: handOver, perUnit: 0 },
     }
-    for (const [name, piece] of pieces.get(job) ?? []) costs[`run ${name}`] = per(piece.key, piece.rows)
+    const secondsOf = pieceTimes(new Map([...pieceKeys].map(([piece, key]) => [piece, seconds(key)])))
+    for (const [name, piece] of pieces.get(job) ?? []) costs[`run ${name}`] = { perCall: 0, perUnit: secondsOf(piece) / piece.rows }
     for (const codec of specsOf(job.program)) {
-      const [whole, decoding] = codingOf(codec).map(seconds) as [number, number]
+      const [whole, decoding] = codingOf(codec).map((key) => seconds(key) * (first.layout.length / layout.length)) as [number, number]
       costs[`code ${codec.kind}`] = codingCost(codec, Math.max(0, whole / (hasServer(codec) ? 2 : 1) - decoding), decoding)
     }
     return { job: { ...job, costs, sumsBeside }, links: network ? costsOfLinks(network) : threadsAs(messages, collectives, threads) }
@@ -159,25 +169,6 @@ function threadsAs(messages: Exchange, collectives: Exchange, threads: number) {
     collectives: { latencySeconds: collectives.least / rounds, secondsPerByte: (collectives.perByte * threads) / rounds },
   }
 }
-
-/**
- * The subgraphs that the workers run, each with its largest number of rows. Prefers the variant that accumulates its outputs, if a worker
- * uses it.
- */
-function piecesOf({ job, workers }: SpreadJob): ReadonlyMap<string, PieceRows> {
-  const found = new Map<string, PieceRows & { readonly adds: boolean }>()
-  for (const rank of distinctRanks(job.program, workers)) {
-    for (const { instruction, graph, start, end } of runsOf(job.program, rank, frameRows(job, workers, rank)).values()) {
-      const { piece, adds = false } = instruction
-      const known = found.get(piece)
-      const isMore = known === undefined || (adds === known.adds ? end - start > known.rows : adds)
-      if (isMore) found.set(piece, { graph, rows: end - start, adds })
-    }
-  }
-  return found
-}
-
-type PieceRows = Pick<Extract<TimedTask, { do: 'run' }>, 'graph' | 'rows'>
 
 function keyOf(task: TimedTask, { driverPlan, intraOpThreads, ...job }: Omit<TimingJob, 'tasks'>, threads: number): string {
   if (task.do === 'run') return planKey(bindBatch(task.graph, task.rows), intraOpThreads, `${JSON.stringify(driverPlan)} on ${threads}`)

@@ -4,7 +4,7 @@ import { cnn3d } from '../../nn/models/cnn3d.ts'
 import { optim } from '../../nn/index.ts'
 import { valueSizes } from '../../engine/program/frames.ts'
 import { planTraining } from '../prepare/train-plan.ts'
-import { fullestRankBytes } from './plan.ts'
+import { fullestRankBytes } from './rank-ways.ts'
 
 it('fullestRankBytes counts 1/S of the activations plus halos if S workers split each image', () => {
   const rows = 8

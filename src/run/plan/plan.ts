@@ -1,27 +1,24 @@
-/** Predicts the fastest system without training. Simulates the Program of every system, with costs that were measured on this machine. */
-import { countBytes } from '../../base/memory/allocate.ts'
+/** Predicts the fastest system without training. Simulates the Program of every system, with measured costs. */
 import { availableCores } from '../../base/memory/machine.ts'
 import { signalOf, throwIfAborted } from '../../base/abort.ts'
-import { maximumSegmentBytes } from '../../base/memory/segment.ts'
-import { formatBytes } from '../../base/text/format.ts'
-import { formOf, specsOf } from '../../engine/exchange/coded-sum.ts'
-import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { ConfigError } from '../../base/errors.ts'
 import { warningScope } from '../../base/warn.ts'
-import type { TrainJob } from '../../engine/job/job.ts'
-import { distinctRanks } from '../../engine/program/representatives.ts'
-import { layOutRank, layOutShared, layOutStaging } from '../../engine/trainer/rank-memory.ts'
 import type { LinkShape } from '../../fabric/launch.ts'
-import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
-import { learnsInStep } from '../../engine/sharding/one-replica.ts'
+import type { AnySystem } from '../../systems/index.ts'
 import { simulate } from '../../engine/dry-run/simulate.ts'
-import { takeTurn } from '../../nn/runtime/turn.ts'
 import type { RunOptions, SpreadOptions, TrainSpec } from '../options/spec.ts'
-import { workersOf } from '../launch/spread.ts'
-import { planTraining, type TrainPlan } from '../prepare/train-plan.ts'
-import { withFastestBackend } from '../prepare/backend.ts'
-import { type CostsOf, measureCosts, type MeasureOptions, type SpreadJob } from './measured-costs.ts'
-import { omitWorkerOptions } from '../../base/worker-option-names.ts'
-import { rankWorkingBytes } from '../launch/backend-bytes.ts'
+import { type Spread, warnOfUnusedAccess, workersOf } from '../launch/spread.ts'
+import { type CostsOf, measureCosts, type MeasureOptions } from './measured-costs.ts'
+import { choosesOnHosts } from '../../fabric/host-choice.ts'
+import { trainingSize } from '../../systems/job-sizes.ts'
+import { onChosenWorkers } from '../launch/auto-workers.ts'
+import { withBatchLimit } from '../launch/training-limits.ts'
+import { type Candidates, candidatesFor, learnsAsOne, type Prepared, preparedFor } from './candidates.ts'
+import { isOnHosts, placementsOf } from './placements.ts'
+import { planOnHosts } from './plan-on-hosts.ts'
+import { rankWays } from './rank-ways.ts'
+
+export { learnsAsOne, planned } from './candidates.ts'
 
 /** The options of `train` without `system`. `until` is optional. */
 export interface PlanSpec extends Omit<TrainSpec, 'system' | 'until' | 'costs'> {
@@ -64,16 +61,18 @@ export interface Plan {
   readonly others: readonly Way[]
   /** Systems that cannot train this model, with the reasons. */
   readonly leftOut: readonly { readonly system: string; readonly reason: string }[]
+  /** The measured hosts, if there are any. The fastest have a `speed` of 1. */
+  readonly hosts?: readonly { readonly name: string; readonly workers: number; readonly freeBytes: number; readonly speed: number }[]
+  /** The measured links between these hosts. */
+  readonly links?: { readonly latencyMs: number; readonly bandwidthBytesPerS: number }
 }
 
 /** Callbacks, caching and cancellation for {@link plan}. */
 export type PlanOptions = Pick<RunOptions, 'signal'> & Pick<MeasureOptions, 'onProgress' | 'remember'>
 
-/** Enough steps to fill pipelines and to include periodic work. */
-const simulatedSteps = 100
-
 /**
  * Predicts the time, traffic and memory of a step for every system. The costs of the operations are measured on this machine and cached.
+ * With `hosts`, they are measured there, together with the links and the memory.
  * @throws {ConfigError} if the options are invalid for every system
  * @example
  * ```ts
@@ -84,35 +83,47 @@ const simulatedSteps = 100
 export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<Plan> {
   using _warnings = warningScope()
   throwIfAborted(signalOf('plan', options))
+  if (isOnHosts(spec)) {
+    const prepared = preparedFor(spec)
+    const placements = await placementsOf(choosesOnHosts(spec) ? await withRunWorkers(spec, prepared) : spec, options.signal)
+    severalWorkers({ workers: placements[0]!.workers })
+    return await planPlaced(spec, prepared, placements, options)
+  }
+  warnOfUnusedAccess(spec)
   const workers = severalWorkers(spec)
-  const { systems: asked = Object.values(systems).filter(trainsNetworks), ...training } = spec
-  const plans = [planned(training, findSystem('solo'), 1)]
-  const leftOut: { readonly system: string; readonly reason: string }[] = []
-  for (const each of asked) {
-    const system = findSystem(each)
-    try {
-      plans.push(planned(training, system, workers))
-    } catch (error) {
-      if (!(error instanceof TuttiError)) throw error
-      // The advice in brackets at the end of the message applies only to a real run, so it is removed.
-      leftOut.push({ system: system.id, reason: error.message.replace(`${system.id}: `, '').replace(/ \([^()]*\)$/, '') })
-    }
-    await takeTurn(options.signal)
+  return await planHere(spec, await candidatesFor(spec, preparedFor(spec), workers, options.signal), options)
+}
+
+/** Plans for the first placement at which a system fits that learns the same as one worker. */
+export async function planPlaced(spec: PlanSpec, prepared: Prepared, placements: readonly Spread[], options: PlanOptions): Promise<Plan> {
+  let taken: readonly [Candidates, Spread] | undefined
+  for (const spread of placements.filter(({ workers }) => workers > 1)) {
+    const found = await candidatesFor(spec, prepared, spread, options.signal)
+    const isUsable = found.candidates.some(({ system }) => learnsAsOne(system))
+    if (isUsable || !taken) taken = [found, spread]
+    if (isUsable) break
   }
-  const { job } = plans.at(-1) as TrainPlan
-  const { driverPlan } = await withFastestBackend(training, job, workers)
-  const jobs = plans.map((each): SpreadJob => ({ job: { ...each.job, driverPlan }, workers: each.spread.workers }))
-  const costs = await measureCosts(jobs, { ...options, workers, network: spec.network })
-  const rated: (Way & { readonly isSame: boolean })[] = []
-  for (const [n, { system }] of plans.entries()) {
-    const way = await wayOf(system.id, jobs[n] as SpreadJob, costs, options.signal)
-    const speedup = way.rowsPerSecond / (rated[0]?.rowsPerSecond ?? way.rowsPerSecond)
-    rated.push({ ...way, speedup, isSame: learnsAsOne(system) })
-  }
-  const [alone, ...ways] = rated as [Way, ...typeof rated]
-  const fastestFirst = ways.toSorted((a, b) => b.speedup - a.speedup)
-  const those = (same: boolean): Way[] => fastestFirst.flatMap(({ isSame, ...way }) => (isSame === same ? [way] : []))
-  return { workers, alone, ways: those(true), others: those(false), leftOut }
+  const [found, spread] = taken!
+  return await (isOnHosts(spec) ? planOnHosts(spec, found, spread, options) : planHere(spec, found, options))
+}
+
+/** Takes the costs from threads of this machine. */
+async function planHere({ network }: PlanSpec, found: Candidates, options: PlanOptions): Promise<Plan> {
+  const costs = await measureCosts([found.solo, ...found.candidates], { ...options, workers: found.workers, network })
+  return await rankWays(found, async ({ job, workers }) => {
+    const simulated = (priced: ReturnType<CostsOf>) => simulate(priced.job, workers, priced.links, options.signal)
+    const crowded = costs(job, workers)
+    const first = await simulated(crowded)
+    // The costs of threads depend on how many compute at the same time. The first simulation estimates this number for the second.
+    return crowded.links.isNetwork ? first : await simulated(costs(job, first.together))
+  })
+}
+
+/** Adds the number of workers that a run would choose, or its limit for that number. */
+export function withRunWorkers(spec: PlanSpec, prepared: Prepared): Promise<TrainSpec> {
+  const { until } = spec
+  const sizeOf = () => until && trainingSize({ ...prepared, spec: { ...prepared.spec, until } })
+  return onChosenWorkers(withBatchLimit({ ...spec, until: until ?? prepared.spec.until }), sizeOf, async (chosen) => chosen)
 }
 
 /** The number of workers. @throws {ConfigError} if there is only one */
@@ -120,76 +131,4 @@ export function severalWorkers(spec: SpreadOptions): number {
   const workers = spec.workers === 'auto' ? Math.max(2, availableCores()) : workersOf(spec)
   if (workers > 1) return workers
   throw new ConfigError('plan: too few workers — expected at least 2 workers, got 1', { option: 'workers' })
-}
-
-/** Whether several workers learn the same as one, except for rounding. */
-export function learnsAsOne({ rung }: AnySystem): boolean {
-  return rung === 'bit' || rung === '1e-9' || rung === '1e-5'
-}
-
-/** Whether a system trains networks with several workers. */
-export function trainsNetworks({ isSerial, runsPlans, kind, learns }: AnySystem): boolean {
-  return !isSerial && !runsPlans && (kind === 'deep' || learns === 'network')
-}
-
-/** Plans the short job that is simulated for a system. @throws {ConfigError} if the system cannot train the model */
-export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, workers: number): TrainPlan {
-  const { fabric, network, faults, out, overwrite, resume, systemOptions, ...others } = spec
-  const until = { ...(spec.until?.metric === undefined ? {} : { metric: spec.until.metric }), steps: simulatedSteps }
-  const own = {
-    ...omitWorkerOptions(others),
-    system,
-    workers,
-    until,
-    evaluateEvery: simulatedSteps,
-    ...(workers > 1 && systemOptions ? { systemOptions } : {}),
-  }
-  if (system.kind === 'roles') throw new ConfigError(`${system.id}: its workers have roles, which are not simulated`)
-  // The job is planned on `virtual`, so the requested fabric is checked here. It need not be installed.
-  if (fabric !== undefined && workers > 1 && !system.fabrics.includes(fabric))
-    throw new ConfigError(`${system.id}: does not run on ${fabric} — expected ${system.fabrics.join(', ')}`)
-  const training = planTraining({ ...own, fabric: 'virtual' })
-  if (Object.values(training.job.program.splits ?? {}).some(({ disk }) => disk))
-    throw new ConfigError(`${system.id}: keeps tables on the disk, and disk access is not simulated`)
-  const { job } = training
-  const codeBytes = Math.max(...specsOf(job.program).map((codec) => formOf(codec, job.layout, workers).roomBytes))
-  if (codeBytes > maximumSegmentBytes)
-    throw new ConfigError(`${system.id}: the messages of all workers do not fit into one worker — got ${formatBytes(codeBytes)}`)
-  return { ...training, job: { ...job, sharesReplica: network === undefined && learnsInStep(job.program, job.optimizer, workers) } }
-}
-
-async function wayOf(system: string, { job, workers }: SpreadJob, costs: CostsOf, signal?: AbortSignal): Promise<Omit<Way, 'speedup'>> {
-  const simulated = (priced: ReturnType<CostsOf>) => simulate(priced.job, workers, priced.links, signal)
-  const crowded = costs(job, workers)
-  const first = await simulated(crowded)
-  // The costs of threads depend on how many compute at the same time. The first simulation estimates this number for the second.
-  const { seconds, busy, traffic } = crowded.links.isNetwork ? first : await simulated(costs(job, first.together))
-  const bytes = traffic.flatMap(({ links }) => links).reduce((sum, link) => sum + link.bytes, 0)
-  const largest = traffic[0]?.links.toSorted((a, b) => b.bytes - a.bytes)[0]
-  const algorithm = largest && traffic[0]?.phases[largest.phase]?.algorithm
-  return {
-    system,
-    secondsPerStep: seconds / job.steps,
-    rowsPerSecond: (job.globalBatchSize * job.steps) / seconds,
-    busy: busy.reduce((sum, share) => sum + share, 0) / workers,
-    memoryBytes: fullestRankBytes(job, workers),
-    bytesPerStep: bytes / workers / job.steps,
-    ...(algorithm && { algorithm }),
-  }
-}
-
-/**
- * Peak memory of the largest worker: its batches, its flat arrays, its part of the shared memory, and the working memory of its largest
- * subgraph.
- */
-export function fullestRankBytes(job: TrainJob, workers: number): number {
-  const shared = countBytes((allocate) => layOutShared(job, workers, true, allocate)) / workers
-  const bytes = distinctRanks(job.program, workers).map((rank) => {
-    const own = countBytes((allocate) => {
-      layOutStaging(job, rank, workers, allocate)
-      layOutRank(job, rank, workers, true, allocate)
-    })
-    return own + rankWorkingBytes(job, workers, rank)
-  })
-  return shared + Math.max(...bytes)
 }

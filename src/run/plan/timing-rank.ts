@@ -6,19 +6,15 @@ import type { Communicator, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankModule, RankTask } from '../../fabric/launch.ts'
 import type { Graph } from '../../nn/graph/graph.ts'
 import { queuedSeconds } from '../../fabric/launchers/usage.ts'
-import { summedPrefix } from '../../nn/graph/transforms/micro.ts'
 import { kernelsOnThreads } from '../../base/kernels/update-threads.ts'
-import type { NumericArray } from '../../base/memory/dtype.ts'
 import { quantile } from '../../base/quantile.ts'
-import { sampleBuffers } from '../../nn/runtime/choice/sample-buffers.ts'
-import { compile } from '../../nn/runtime/compile.ts'
-import type { Buffers, Executable } from '../../nn/runtime/executable.ts'
 import { type Allocate, countBytes } from '../../base/memory/allocate.ts'
 import { CodedSum, formOf, roomForCodes } from '../../engine/exchange/coded-sum.ts'
 import type { CodecSpec } from '../../engine/compression/table.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { OverlapQueue, overlapWords, serveOverlap } from '../../engine/exchange/overlap.ts'
 import { applyRule, makeSlots } from '../../engine/parameters/update-rule.ts'
+import { openPiece, type OpenPiece } from './open-piece.ts'
 
 /** An operation to time. Its arrays are as long as the parameters, unless it has a `length`. */
 export type TimedTask =
@@ -76,22 +72,17 @@ export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> =
     const arrays = arraysFor(rank.job, (...of) => rank.allocate(...of))
     const beside = rank.job.sumsBeside ? new OverlapQueue(rank, arrays.queue) : undefined
     const workFor = workOn(rank, arrays, beside)
-    const { intraOpThreads, driverPlan: plan } = rank.job
     const timings: Timing[][] = []
     let done = 0
     for (const tasks of rank.job.tasks) {
-      const executables: Executable[] = []
+      const open: OpenPiece[] = []
       const [all, own]: [Work[], Work[]] = [[], []]
       for (const task of tasks) {
         if (task.do === 'run') {
-          // These are the options of a worker in training.
-          const arena = tasks.length > 1 ? 'shared' : 'own'
-          const executable = (yield compile(task.graph, { batchSize: task.rows, intraOpThreads, plan, arena })) as Executable
-          const buffers = sampleBuffers(executable)
-          const bound = executable.bind({ ...buffers, ...inPlace(buffers) })
-          executables.push(executable)
-          all.push(() => bound.run())
-          own.push(() => bound.run())
+          const piece = (yield openPiece(task, rank.job, tasks.length)) as OpenPiece
+          open.push(piece)
+          all.push(piece.run)
+          own.push(piece.run)
         } else {
           all.push(workFor(task, exchanges.has(task.do) ? rank.comm : alone.communicator))
           own.push(exchanges.has(task.do) ? () => {} : workFor(task, alone.communicator))
@@ -100,7 +91,7 @@ export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> =
       const together = yield* secondsOf(rank, all)
       const single = yield* secondsOf(rank, own, true)
       timings.push(tasks.map((task, n) => ({ together: typical(task, together[n]!), alone: typical(task, single[n]!) })))
-      for (const executable of executables) yield executable.close()
+      for (const { close } of open) yield close()
       done += tasks.length
       if (rank.rank === 0) rank.emit(done)
     }
@@ -110,12 +101,6 @@ export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> =
 }
 
 const exchanges: ReadonlySet<TimedTask['do']> = new Set(['sum', 'send', 'sum beside'])
-
-/** Makes a subgraph accumulate in place, as it does in training. */
-function inPlace(buffers: Buffers): Buffers {
-  const summed = Object.keys(buffers).filter((name) => name.startsWith(summedPrefix))
-  return Object.fromEntries(summed.map((name) => [name, buffers[name.slice(summedPrefix.length)] as NumericArray]))
-}
 
 function arraysFor({ layout, optimizer, tasks, rows, width }: TimingJob, allocate: Allocate) {
   const codecs = tasks.flat().flatMap((task) => (task.do === 'code' ? [task.codec] : []))

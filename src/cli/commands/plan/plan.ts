@@ -1,4 +1,6 @@
 import type { Plan, Way } from '../../../run/plan/plan.ts'
+import { choiceOf, isAloneFaster } from '../../../run/plan/choice.ts'
+import { shellWord } from '../../../base/text/shell-word.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { type PlannerName, plannerNames } from '../../../nn/planners/table.ts'
 import { requirePlannable, showMeasuring } from '../../options/chosen-system.ts'
@@ -9,7 +11,15 @@ import { formatLayers } from './layer-plan.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { networkText } from '../../options/parse-experiment.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
-import { addOptions, planOptions, type PlanSettings, type RunOption, type Settings, settingsOf } from '../../options/run-options.ts'
+import {
+  addOptions,
+  plannedHosts,
+  planOptions,
+  type PlanSettings,
+  type RunOption,
+  type Settings,
+  settingsOf,
+} from '../../options/run-options.ts'
 import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 
@@ -17,6 +27,7 @@ const examples = `
 Examples:
   tutti plan --workload lenet-5/mnist --workers 2
   tutti plan --workload vgg-a-n/cifar10 --workers 4 --network lan
+  tutti plan --workload vgg-a-n/cifar10 --hosts a,b,c
   tutti plan --workload resnet-20/cifar10 --workers 8 --network 5ms:12.5mb --all
   tutti plan --workload vgg-a-n/cifar10 --workers 4 --planner hypar`
 
@@ -39,7 +50,7 @@ export const addPlan: AddCommand = (program, context) => {
     .command('plan')
     .summary('find the fastest system for a network')
     .description(
-      'Predicts the time of a step for every system, without training. Measures the operations of a step once on this machine, and then ' +
+      'Predicts the time of a step for every system, without training. Measures the operations of a step on this machine or on the hosts, and then ' +
         'simulates the systems. Systems that learn the same as one worker come first. The others may need more steps.',
     )
   addOptions(command, [...planOptions, plannerOption])
@@ -53,12 +64,14 @@ export const addPlan: AddCommand = (program, context) => {
 async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags, { output }: CommandContext): Promise<void> {
   if (given.workload === undefined)
     throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist (tutti workloads lists them)')
-  const unread = [...(all ? ['--all'] : []), ...(given.fabric === undefined ? [] : ['--fabric'])]
+  const hostFlags = plannedHosts.filter((name) => given[name] !== undefined).map((name) => (name === 'kit' ? '--no-kit' : flagOf(name)))
+  const unread = [...(all ? ['--all'] : []), ...(given.fabric === undefined ? [] : ['--fabric']), ...hostFlags]
   if (planner !== undefined && unread.length > 0)
     throw new ConfigError(`plan: --planner compares no systems — expected it without ${unread.join(' and ')}`)
   const { findWorkload } = await import('../../../experiments/workloads/index.ts')
   const { trainSpec, workloadData } = await import('../../../experiments/workloads/run.ts')
   const { plan } = await import('../../../run/plan/plan.ts')
+  const { isOnHosts } = await import('../../../run/plan/placements.ts')
   const workload = findWorkload(given.workload)
   requirePlannable(workload)
   const data = await showLoading(output, workload.data, (onProgress) => workloadData(workload, given.rows, { onProgress }))
@@ -68,6 +81,10 @@ async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags
   const batch = isStarved && { globalBatchSize: workers * Math.min(32, Math.floor(data.rows / workers)) }
   const settings = { ...batch, ...given, workers }
   const { system: _, ...spec } = trainSpec(workload, { ...workloadOptions(settings, workload), system: 'solo' }, data)
+  if (hostFlags.length > 0 && !isOnHosts(spec))
+    throw new ConfigError(
+      `plan: ${hostFlags[0]} applies only to real hosts — expected --hosts or --hosts-from (name them, or leave it out)`,
+    )
   if (planner !== undefined) {
     const { planLayers, workersIn } = await import('../../../run/plan/plan-layers.ts')
     const layers = await showMeasuring(output, (onProgress) => planLayers({ ...spec, planner }, { onProgress }))
@@ -80,15 +97,19 @@ async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags
     return
   }
   const found = await showMeasuring(output, (onProgress) => plan(spec, { onProgress }))
-  const command = found.ways[0] && commandFor(found.ways[0].system, settings)
-  output.result({ workload: workload.id, ...settings, command, ...found }, () => formatPlan(found, settings, command, all))
+  const chosen = choiceOf(found)
+  const command = chosen && commandFor(chosen.system, found.hosts ? { ...settings, workers: found.workers } : settings)
+  output.result({ workload: workload.id, ...settings, command, reason: chosen?.reason, ...found }, () =>
+    formatPlan(found, settings, command, all),
+  )
 }
 
 /** The command that runs a system with the options that it was planned with. */
-function commandFor(system: string, { network, ...settings }: PlanSettings, systemOptions: object = {}): string {
+function commandFor(system: string, { network, kit, mpirunArg = [], ...settings }: PlanSettings, systemOptions: object = {}): string {
   const options = Object.entries({ system, ...settings, ...(network ? { network: networkText(network) } : {}) })
   const own = Object.entries(systemOptions).map(([name, value]) => `--set ${name}=${String(value)}`)
-  return ['tutti run', ...options.map(([name, value]) => `${flagOf(name)} ${String(value)}`), ...own].join(' ')
+  const access = [...(kit === false ? ['--no-kit'] : []), ...mpirunArg.map((arg) => `--mpirun-arg=${shellWord(arg)}`)]
+  return ['tutti run', ...options.map(([name, value]) => `${flagOf(name)} ${shellWord(String(value))}`), ...access, ...own].join(' ')
 }
 
 /** The number of systems in each table, unless `--all` is given. */
@@ -104,28 +125,35 @@ const columns: readonly Column<Way>[] = [
   { title: 'algorithm', value: ({ algorithm }) => algorithm },
 ]
 
-function formatPlan(
-  { workers, alone, ways, others, leftOut }: Plan,
-  { network, ...settings }: PlanSettings,
-  command: string | undefined,
-  all: boolean,
-): string {
+const hostColumns: readonly Column<NonNullable<Plan['hosts']>[number]>[] = [
+  { title: 'host', value: ({ name }) => name },
+  { title: 'workers', value: ({ workers }) => String(workers), align: 'right' },
+  { title: 'speed', value: ({ speed }) => formatPercent(speed, 0), align: 'right' },
+  { title: 'free memory', value: ({ freeBytes }) => formatBytes(freeBytes), align: 'right' },
+]
+
+function formatPlan(plan: Plan, { network, ...settings }: PlanSettings, command: string | undefined, all: boolean): string {
+  const { workers, alone, ways, others, leftOut, hosts } = plan
   const { workload, globalBatchSize } = settings
   const most = all ? undefined : shownWays
-  const place = network ? `${workers} machines like this one, linked by ${networkText(network)}` : `${workers} threads of this machine`
+  const imagined = network ? `${workers} machines like this one, linked by ${networkText(network)}` : `${workers} threads of this machine`
+  const place = hosts ? `${workers} workers of these hosts` : imagined
   const batch = globalBatchSize ? `, with batches of ${formatCount(globalBatchSize)} rows` : ''
   const table = (title: string, rows: readonly Way[]): string[] =>
     rows.length === 0 ? [] : ['', wrapText(title), '', formatTable(rows, columns)]
   const hidden = Math.max(0, ways.length - shownWays) + Math.max(0, others.length - shownWays) + leftOut.length
-  const isSlower = ways[0] !== undefined && ways[0].speedup < 1
+  const isSlower = isAloneFaster(plan)
+  const solo = leftOut.some(({ system }) => system === alone.system) ? [] : [alone]
   return [
     wrapText(`${workload} on ${place}${batch}; speed is relative to one worker, memory is that of the largest worker`),
+    ...(hosts ? ['', formatTable(hosts, hostColumns)] : []),
     ...table(
       'Systems that train the same model as one worker:',
-      [...ways.slice(0, most), alone].sort((a, b) => a.secondsPerStep - b.secondsPerStep),
+      [...ways.slice(0, most), ...solo].sort((a, b) => a.secondsPerStep - b.secondsPerStep),
     ),
     ...table('Systems that train a different model, and may need more steps:', others.slice(0, most)),
     ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
+    ...(hosts ? ['', wrapText(choiceOf(plan)?.reason ?? 'No system can train the same model as one worker on these hosts.')] : []),
     ...(isSlower ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')] : []),
     ...(command === undefined ? [] : ['', isSlower ? commandFor('solo', { ...settings, workers: 1 }) : command]),
     ...(all || hidden === 0 ? [] : [`(--all shows ${formatCount(hidden)} more)`]),

@@ -175,7 +175,9 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     : loadOwn(settings, system, output, checkRoom))
   clock.enter('prepare')
   const options = listedOptions ?? workloadOptions(settings, workload)
-  const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
+  const known = isAutomatic
+    ? await chosenSystem(workload, { ...options, ...present({ resume: flags.resume }) }, data, output)
+    : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(flags.resume)
   using display = new RunDisplay(output, {
     title: (workers) => `${known.id} ×${workers}`,
