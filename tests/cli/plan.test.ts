@@ -53,6 +53,7 @@ it('--planner distributes the layers, and names the system that runs this plan',
 it.each([
   [['plan'], /^tutti: plan: there is nothing to plan — expected --workload/],
   [['plan', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
+  [['plan', ...small, '--memory', '1GB'], /--memory applies only to real hosts/],
   [['plan', ...small, '--network', 'lam'], /lan/],
   [['plan', ...small, '--planner', 'hyper'], /'--planner <name>': expected hypar/],
   [
@@ -74,4 +75,11 @@ it('auto prints the chosen system, and the record names it', slow, async () => {
   expect(exitCode).toBe(0)
   const [, system] = /^auto: (\S+), expected to be [\d.]+ times as fast as one worker/m.exec(stderr)!
   for (const file of ['config.json', 'command.json']) expect(JSON.parse(await readFile(join(out, file), 'utf8'))).toMatchObject({ system })
+})
+
+it('auto keeps the system of a resumed run', slow, async () => {
+  const out = join(home, 'run')
+  await tutti('run', ...small, '--system', 'mpl', '--steps', '2', '--out', out)
+  const { exitCode, stderr } = await tutti('run', '--resume', out, '--system', 'auto', '--steps', '4')
+  expect([exitCode, stderr]).toEqual([0, expect.stringContaining('auto: mpl, as in the run that is resumed')])
 })

@@ -60,3 +60,10 @@ it('auto takes the first system that the fabric can run, and the record names it
   // Which system comes first depends on measured times, but it must learn the same as one worker.
   expect(['bit', '1e-9', '1e-5']).toContain(findSystem(config.system).rung)
 })
+
+it('plans a model that no single process can hold', slow, async () => {
+  const model = nn.mlp([21, ...Array.from({ length: 12 }, () => 8192), 3])
+  const { alone, ways } = await plan(spec(8, { model, workers: 4, network: slowLinks, systems: ['fsdp', 'gpipe'] }))
+  expect(alone.memoryBytes).toBeGreaterThan(2 ** 32)
+  expect(ways.map(({ system }) => system)).toEqual(['gpipe', 'fsdp'])
+})
