@@ -29,16 +29,16 @@ export function withBatchLimit(spec: TrainSpec): TrainSpec & AutoOptions {
   return { ...spec, [usefulWorkers]: recipeOf({}, spec, {}, 1).globalBatchSize / leastBatchRows }
 }
 
-type PlacedJob = Pick<TrainPlan, 'job' | 'spread'>
-
 /** Returns the job as it will run, and its memory. @throws {MemoryError} if it does not fit */
-export function trainingMemory(plan: PlacedJob, resume?: string): MemoryPlan & { readonly job: TrainJob } {
-  const { spread } = plan
-  requireModelFits(plan)
-  const ofBackend = backendBytes(plan.job, spread)
+export function trainingMemory(
+  { job, spread }: Pick<TrainPlan, 'job' | 'spread'>,
+  resume?: string,
+): MemoryPlan & { readonly job: TrainJob } {
+  requireModelFits(job, spread)
+  const ofBackend = backendBytes(job, spread)
   return planMemory({
-    job: plan.job,
-    system: plan.job.model.name,
+    job,
+    system: job.model.name,
     spread,
     hasBackend: true,
     takesPasses: 'shuffled',
@@ -54,7 +54,7 @@ function orderBytes({ rows: plan, partition }: TrainJob): number {
 }
 
 /** @throws {MemoryError} if the buffers of the workers in one process do not fit into one segment */
-function requireModelFits({ job, spread }: PlacedJob): void {
+export function requireModelFits(job: TrainJob, spread: Pick<TrainPlan['spread'], 'workers' | 'threadsPerProcess'>): void {
   const own = Array.from({ length: spread.workers }, (_, rank) =>
     countBytes((allocate) => {
       layOutFlat(job, rank, spread.workers, allocate)

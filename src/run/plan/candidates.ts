@@ -2,7 +2,7 @@
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
 import { formatBytes } from '../../base/text/format.ts'
 import { formOf, specsOf } from '../../engine/exchange/coded-sum.ts'
-import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { ConfigError, MemoryError, TuttiError } from '../../base/errors.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import type { FabricName } from '../../fabric/launch.ts'
 import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
@@ -16,7 +16,7 @@ import { isLargeAndSplit } from '../launch/backend-bytes.ts'
 import { present } from '../../base/present.ts'
 import { planSum } from '../../engine/exchange/sum-plan.ts'
 import { recoveryOf } from '../../systems/recovery.ts'
-import { trainingMemory } from '../launch/training-limits.ts'
+import { requireModelFits, trainingMemory } from '../launch/training-limits.ts'
 import type { SpreadJob } from './piece-costs.ts'
 import type { Plan, PlanSpec } from './plan.ts'
 
@@ -81,18 +81,12 @@ export async function candidatesFor(spec: PlanSpec, prepared: Prepared, place: S
   const shared = { ...prepared, spec: { ...prepared.spec, ...present({ intraOpThreads: threads }) } }
   const solo = { system: findSystem('solo'), workers: 1, job: planned(spec, findSystem('solo'), 1, shared).job }
   const [candidates, leftOut]: [Candidate[], LeftOut[]] = [[], []]
-  const attempt = ({ id }: AnySystem, work: () => unknown): void => {
-    try {
-      work()
-    } catch (error) {
-      if (!(error instanceof TuttiError)) throw error
-      // The advice in brackets at the end of the message applies only to a real run, so it is removed.
-      leftOut.push({ system: id, reason: error.message.replace(`${id}: `, '').replace(/ \([^()]*\)$/, '') })
-    }
-  }
+  const attempt = (system: AnySystem, work: () => unknown): number => leftOut.push(...refusalOf(system, work))
   for (const system of spec.systems?.map((each) => findSystem(each)) ?? Object.values(systems).filter(trainsNetworks)) {
     attempt(system, () => {
       const job = spread ? placedJob(spec, system, spread, shared) : planned(spec, system, workers, shared).job
+      // Even a simulation cannot address such arrays.
+      if (4 * job.layout.wholeLength > maximumSegmentBytes) requireModelFits(job, { workers, threadsPerProcess: 1 })
       candidates.push({ system, workers, job })
     })
     await takeTurn(signal)
@@ -107,6 +101,19 @@ export async function candidatesFor(spec: PlanSpec, prepared: Prepared, place: S
   const { driverPlan } = !judged && spread ? solo.job : await withFastestBackend(spec, (judged ?? solo).job, workers)
   const withBackend = (each: Candidate): Candidate => ({ ...each, job: { ...each.job, driverPlan } })
   return { workers, solo: withBackend(solo), candidates: candidates.map(withBackend), leftOut }
+}
+
+/** The reason why `work` fails for a system, if it does. */
+export function refusalOf({ id }: AnySystem, work: () => unknown): LeftOut[] {
+  try {
+    work()
+    return []
+  } catch (error) {
+    if (!(error instanceof TuttiError)) throw error
+    // The advice in brackets at the end of the message applies only to a real run, so it is removed.
+    const reason = error.message.replace(`${id}: `, '').replace(/ \([^()]*\)$/, '')
+    return [{ system: id, reason, ...(error instanceof MemoryError && { neededBytes: Number(error.details['askedBytes']) }) }]
+  }
 }
 
 /** The job as real workers would run it. @throws {TuttiError} if they cannot */

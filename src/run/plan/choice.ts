@@ -12,7 +12,10 @@ export interface ChosenSystem {
 /** The approximate systems that the reason may name. Others, such as `avg1`, have short steps, but often miss the score of `bsp`. */
 export const advisedSystems: readonly string[] = ['local', 'pwr', 'tern', 'asp']
 
-/** On hosts, `bsp` is chosen unless another system is faster by `overPlain`, because its forecast is the most certain one. */
+/** The default for several workers. */
+export const plainSystem = 'bsp'
+
+/** On hosts, the default is chosen unless another system is faster by `overPlain`, because its forecast is the most certain one. */
 const margins = { overPlain: 1.08, approximate: 1.5 } as const
 
 const times = (factor: number): string => (factor < 10 ? factor.toPrecision(2) : factor.toFixed(0))
@@ -20,11 +23,12 @@ const times = (factor: number): string => (factor < 10 ? factor.toPrecision(2) :
 /** Undefined if no system that learns the same as one worker can train the model. */
 export function choiceOf(plan: Plan): ChosenSystem | undefined {
   const { ways, others, hosts } = plan
-  const chosen = ways.find(({ system, speedup }) => hosts && system === 'bsp' && margins.overPlain * speedup > ways[0]!.speedup) ?? ways[0]
+  const chosen =
+    ways.find(({ system, speedup }) => hosts && system === plainSystem && margins.overPlain * speedup > ways[0]!.speedup) ?? ways[0]
   if (chosen === undefined) return undefined
   const next = ways.filter((way) => way !== chosen).map(({ system, speedup }) => `${system} ${times(speedup)}`)
   const beside = next.length === 0 ? '' : ` (${next.slice(0, 3).join(', ')})`
-  const tooLarge = lackingMemory(plan).filter((system) => system !== 'solo' && !advisedSystems.includes(system))
+  const tooLarge = lackingMemory(plan).filter((system) => system !== plan.alone.system && !advisedSystems.includes(system))
   const parts = [
     `auto: ${chosen.system}, expected to be ${times(chosen.speedup)} times as fast as one worker${beside}`,
     ...hostFacts(plan),
@@ -35,11 +39,10 @@ export function choiceOf(plan: Plan): ChosenSystem | undefined {
   return { system: chosen.system, reason: parts.filter(Boolean).join('; ') }
 }
 
-const lackingMemory = ({ leftOut }: Plan): string[] =>
-  leftOut.filter(({ reason }) => reason.startsWith('memory:')).map(({ system }) => system)
+const lackingMemory = ({ leftOut }: Plan): string[] => leftOut.filter(({ neededBytes }) => neededBytes).map(({ system }) => system)
 
 /** Whether one worker has enough memory, and beats all systems that learn the same. */
-export const isAloneFaster = (plan: Plan): boolean => (plan.ways[0]?.speedup ?? 1) < 1 && !lackingMemory(plan).includes('solo')
+export const isAloneFaster = (plan: Plan): boolean => (plan.ways[0]?.speedup ?? 1) < 1 && !lackingMemory(plan).includes(plan.alone.system)
 
 function hostFacts({ workers, hosts, links }: Plan): string[] {
   if (!hosts || !links) return []

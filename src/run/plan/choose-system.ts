@@ -8,9 +8,9 @@ import { savedWorkers } from '../launch/auto-workers.ts'
 import { givenWorkers } from '../launch/spread.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { learnsAsOne, type Prepared, preparedFor, trainsNetworks } from './candidates.ts'
-import { advisedSystems, choiceOf, type ChosenSystem } from './choice.ts'
+import { advisedSystems, choiceOf, type ChosenSystem, plainSystem } from './choice.ts'
 import { isOnHosts, placementsOf, spreadFor } from './placements.ts'
-import { type PlanOptions, planPlaced, withRunWorkers } from './plan.ts'
+import { type PlanOptions, planPlaced, onRunWorkers } from './plan.ts'
 
 /**
  * Finds the fastest system that runs on the fabric, fits into memory, and learns the same as one worker.
@@ -23,15 +23,14 @@ export async function chooseSystem(given: TrainSpec, options: PlanOptions = {}):
   if (kept !== undefined) return { system: kept, reason: `auto: ${kept}, as in the run that is resumed` }
   if (rest.workers === 1 || (rest.workers === undefined && !isOnHosts(rest))) return alone
   const prepared = preparedFor(rest)
-  const spec = await withRunWorkers(rest, prepared)
-  if (!hasOpenWorkers(spec) && (givenWorkers(spec) ?? 1) === 1) return alone
+  const choose = () => onRunWorkers(rest, prepared, (spec) => fastestSystem(spec, prepared, options))
   try {
-    return await fastestSystem(spec, prepared, options)
+    return await choose()
   } catch (error) {
-    if (!(error instanceof PeerLostError) || spec.restarts === 0) throw error
+    if (!(error instanceof PeerLostError) || rest.restarts === 0) throw error
     warn(`${error.message}; the hosts are measured again`)
     forgetHosts()
-    return await fastestSystem(spec, prepared, options)
+    return await choose()
   }
 }
 
@@ -40,21 +39,22 @@ const alone: ChosenSystem = { system: 'solo', reason: 'auto: solo, for one worke
 /** A new measurement could give another system, which may not accept the checkpoint. Only `solo` is replaced if workers are added. */
 function savedSystem(spec: TrainSpec): string | undefined {
   const saved = spec.resume !== undefined && savedWorkers(spec) ? readConfig(spec.resume)?.system : undefined
-  return saved === 'solo' ? undefined : saved
+  return saved === alone.system ? undefined : saved
 }
 
 async function fastestSystem(spec: TrainSpec, prepared: Prepared, options: PlanOptions): Promise<ChosenSystem> {
+  if (!hasOpenWorkers(spec) && (givenWorkers(spec) ?? 1) === 1) return alone
   const onHosts = isOnHosts(spec)
   const placements = onHosts ? await placementsOf(spec, options.signal) : [spreadFor(spec)]
-  if (placements[0]!.workers === 1) return { system: 'bsp', reason: 'auto: bsp, for any number of workers' }
+  if (placements[0]!.workers === 1) return { system: plainSystem, reason: `auto: ${plainSystem}, for any number of workers` }
   const advised = onHosts || spec.network ? advisedSystems : []
   const considered = Object.values(systems).filter((each) => trainsNetworks(each) && (learnsAsOne(each) || advised.includes(each.id)))
   const plan = await planPlaced({ ...spec, systems: considered }, prepared, placements, options)
   const chosen = choiceOf(plan)
   if (chosen) return chosen
-  // `fsdp` usually needs the least memory.
-  const refused = plan.leftOut.find(({ system, reason }) => system === 'fsdp' && reason.startsWith('memory:')) ?? plan.leftOut[0]
-  const fix = refused?.reason.startsWith('memory:') ? 'add hosts or memory, or use a smaller model or batch; ' : ''
+  const [smallest] = plan.leftOut.filter(({ neededBytes }) => neededBytes).sort((a, b) => a.neededBytes! - b.neededBytes!)
+  const refused = smallest ?? plan.leftOut[0]
+  const fix = smallest ? 'add hosts or memory, or use a smaller model or batch; ' : ''
   throw new ConfigError(
     `auto: no system can train this — ${refused?.system}: ${refused?.reason} (${fix}tutti plan --all lists the reason for each system)`,
   )

@@ -68,7 +68,7 @@ it('sends activations over slow links, and few messages over long ones', async (
 it('lets the smallest host decide what fits', async () => {
   const { system, reason, leftOut } = await choose(['bsp', 'gpipe'], { units: 2048, last: { freeBytes: 300 * 2 ** 20 } })
   expect([system, reason]).toEqual(['gpipe', expect.stringContaining('too little memory for bsp')])
-  expect(leftOut).toEqual([{ system: 'bsp', reason: expect.stringMatching(/on h1, which has 300 MiB free$/) }])
+  expect(leftOut).toMatchObject([{ system: 'bsp', reason: expect.stringMatching(/on h1, which has 300 MiB free$/) }])
   expect((await choose(['bsp', 'gpipe'], { last: { freeBytes: 0 } })).system).toBeUndefined()
 })
 

@@ -17,6 +17,7 @@ export interface HostLoad {
   readonly certain: number
   /** With an estimate for the backend and for MPI. */
   readonly likely: number
+  readonly bytes: number
   readonly text: string
 }
 
@@ -26,7 +27,7 @@ export function hostLoad({ job, workers }: SpreadJob, hosts: readonly MeasuredHo
     const arrays = sumOf(processes.map((own) => layOutProcess(trainingNeeds(job, { ranks: own, worldSize: workers })).usedBytes))
     const bytes = arrays + processes.length * processBytes + sumOf(ranks.map((rank) => temporaryBytes({ job, workers }, rank)))
     const text = `needs about ${formatBytes(bytes)} on ${name}, which has ${formatBytes(freeBytes)} free`
-    return { certain: arrays / freeBytes, likely: bytes / freeBytes, text }
+    return { certain: arrays / freeBytes, likely: bytes / freeBytes, bytes, text }
   })
   const fullest = loads.reduce((a, b) => (b.likely > a.likely ? b : a))
   return { ...fullest, certain: Math.max(...loads.map(({ certain }) => certain)) }

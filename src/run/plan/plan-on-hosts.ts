@@ -64,7 +64,10 @@ export function withinMemory(found: Candidates, hosts: readonly MeasuredHost[], 
   const candidates = loads.filter((load) => !tooLarge.includes(load)).map(({ each }) => each)
 
   const alone = hostLoad(found.solo, [{ ...hosts[0]!, ranks: [0] }], 1)
-  if (alone.likely > 1 && !found.leftOut.some(({ system }) => system === 'solo')) tooLarge.push({ each: found.solo, ...alone })
-  const leftOut = tooLarge.map(({ each, text }): LeftOut => ({ system: each.system.id, reason: `memory: ${text}` }))
+  if (alone.likely > 1 && !found.leftOut.some(({ system }) => system === found.solo.system.id))
+    tooLarge.push({ each: found.solo, ...alone })
+  const leftOut = tooLarge.map(
+    ({ each, text, bytes }): LeftOut => ({ system: each.system.id, reason: `memory: ${text}`, neededBytes: bytes }),
+  )
   return { ...found, candidates, leftOut: [...found.leftOut, ...leftOut] }
 }

@@ -12,8 +12,8 @@ import { type CostsOf, measureCosts, type MeasureOptions } from './measured-cost
 import { choosesOnHosts } from '../../fabric/host-choice.ts'
 import { trainingSize } from '../../systems/job-sizes.ts'
 import { onChosenWorkers } from '../launch/auto-workers.ts'
-import { withBatchLimit } from '../launch/training-limits.ts'
-import { type Candidates, candidatesFor, learnsAsOne, type Prepared, preparedFor } from './candidates.ts'
+import { trainingMemory, withBatchLimit } from '../launch/training-limits.ts'
+import { type Candidates, candidatesFor, learnsAsOne, type Prepared, preparedFor, refusalOf } from './candidates.ts'
 import { isOnHosts, placementsOf } from './placements.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
 import { rankWays } from './rank-ways.ts'
@@ -59,8 +59,8 @@ export interface Plan {
   readonly ways: readonly Way[]
   /** Systems whose results differ from those of one worker. They may need more steps for the same score. */
   readonly others: readonly Way[]
-  /** Systems that cannot train this model, with the reasons. */
-  readonly leftOut: readonly { readonly system: string; readonly reason: string }[]
+  /** Systems that cannot train this model, with the reasons. Those that lack memory have `neededBytes`. */
+  readonly leftOut: readonly { readonly system: string; readonly reason: string; readonly neededBytes?: number }[]
   /** The measured hosts, if there are any. The fastest have a `speed` of 1. */
   readonly hosts?: readonly { readonly name: string; readonly workers: number; readonly freeBytes: number; readonly speed: number }[]
   /** The measured links between these hosts. */
@@ -85,7 +85,8 @@ export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<P
   throwIfAborted(signalOf('plan', options))
   if (isOnHosts(spec)) {
     const prepared = preparedFor(spec)
-    const placements = await placementsOf(choosesOnHosts(spec) ? await withRunWorkers(spec, prepared) : spec, options.signal)
+    const place = (chosen: SpreadOptions) => placementsOf(chosen, options.signal)
+    const placements = await (choosesOnHosts(spec) ? onRunWorkers(spec, prepared, place) : place(spec))
     severalWorkers({ workers: placements[0]!.workers })
     return await planPlaced(spec, prepared, placements, options)
   }
@@ -104,7 +105,12 @@ export async function planPlaced(spec: PlanSpec, prepared: Prepared, placements:
     if (isUsable) break
   }
   const [found, spread] = taken!
-  return await (isOnHosts(spec) ? planOnHosts(spec, found, spread, options) : planHere(spec, found, options))
+  const result = await (isOnHosts(spec) ? planOnHosts(spec, found, spread, options) : planHere(spec, found, options))
+  // Planning has taken some of the driver's memory, which the run will count.
+  const exact = found.candidates.filter(({ system }) => result.ways.some((way) => way.system === system.id))
+  const late = exact.flatMap(({ system, job }) => refusalOf(system, () => trainingMemory({ job, spread })))
+  const ways = result.ways.filter((way) => !late.some(({ system }) => system === way.system))
+  return { ...result, ways, leftOut: [...result.leftOut, ...late] }
 }
 
 /** Takes the costs from threads of this machine. */
@@ -119,11 +125,11 @@ async function planHere({ network }: PlanSpec, found: Candidates, options: PlanO
   })
 }
 
-/** Adds the number of workers that a run would choose, or its limit for that number. */
-export function withRunWorkers(spec: PlanSpec, prepared: Prepared): Promise<TrainSpec> {
+/** Calls `work` with the number of workers that a run would choose, or with its limit for that number. */
+export function onRunWorkers<Result>(spec: PlanSpec, prepared: Prepared, work: (spec: TrainSpec) => Promise<Result>): Promise<Result> {
   const { until } = spec
   const sizeOf = () => until && trainingSize({ ...prepared, spec: { ...prepared.spec, until } })
-  return onChosenWorkers(withBatchLimit({ ...spec, until: until ?? prepared.spec.until }), sizeOf, async (chosen) => chosen)
+  return onChosenWorkers(withBatchLimit({ ...spec, until: until ?? prepared.spec.until }), sizeOf, work)
 }
 
 /** The number of workers. @throws {ConfigError} if there is only one */

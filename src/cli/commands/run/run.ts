@@ -164,7 +164,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   output.watcher?.onFolder(dir, { ...settings, defaultSystems })
   await api.checkHostsOf(spreadOf({ ...settings }), stop.signal)
   const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
-    if (choosesOnHosts(settings)) return
+    if (isAutomatic || choosesOnHosts(settings)) return
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
