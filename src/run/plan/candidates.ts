@@ -119,6 +119,7 @@ export function refusalOf({ id }: AnySystem, work: () => unknown): LeftOut[] {
 /** The job as real workers would run it. @throws {TuttiError} if they cannot */
 function placedJob(spec: PlanSpec, system: AnySystem, spread: Spread, prepared: Prepared): TrainJob {
   const { fabric, workers, threadsPerProcess, isLocal } = spread
+  if (spec.reproducible && system.repeats?.startsWith('no')) throw new ConfigError(`${system.id}: its result depends on measured times`)
   const steps = !isLocal && learnsAsOne(system) ? simulatedSteps.exactOnHosts : simulatedSteps.any
   const own = { ...prepared.spec, threadsPerProcess, until: { ...prepared.spec.until, steps }, evaluateEvery: steps }
   const { job } = planned({ ...spec, fabric: fabric as FabricName }, system, workers, { ...prepared, spec: own })
