@@ -2,7 +2,7 @@
 import { sumOf } from '../../base/sums.ts'
 import { frameRows } from '../../engine/buffers/buffers.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
-import { elementSeconds, runSeconds } from '../../engine/job/virtual-costs.ts'
+import { runSeconds } from '../../engine/job/virtual-costs.ts'
 import { layoutParameters, type ParameterLayout } from '../../engine/parameters/layout.ts'
 import { runsOf } from '../../engine/program/frames.ts'
 import { distinctRanks } from '../../engine/program/representatives.ts'
@@ -47,7 +47,8 @@ export function sampleLayout(): ParameterLayout {
   return layoutParameters([range], [[range.name]])
 }
 
-const typicalFlopsPerSecond = 5e10
+/** Measured on perceptrons whose weights exceed the cache. Only the ratio of the two matters. */
+const typical = { secondsPerFlop: 1e-11, secondsPerElement: 8e-10 } as const
 
 const elementsOf = (types: readonly TensorType[], rows: number): number =>
   sumOf(types.map(({ shape }) => elementCount(bindShape(shape, rows))))
@@ -59,7 +60,7 @@ export function typicalSeconds({ graph, rows }: Piece): number {
   for (const node of graph.nodes.filter(({ op }) => op !== 'reshape')) {
     const flops = rows * nodeFlops(node, types)
     const read = flops > 0 ? node.inputs.map((id) => types.get(id)!) : []
-    seconds += flops / typicalFlopsPerSecond + elementSeconds * elementsOf([node, ...read], rows)
+    seconds += typical.secondsPerFlop * flops + typical.secondsPerElement * elementsOf([node, ...read], rows)
   }
   return seconds
 }
