@@ -61,14 +61,13 @@ async function runsIn({ hosts, links, ...training }: Situation, { dir, signal, q
     for (let n = 0; n < rivals; n++)
       spawn(...cluster.command(1 + at, 'taskset', '-c', core, 'sh', '-c', 'while :; do :; done'), { stdio: 'ignore', detached: true })
   }
-  const yielding = hosts.some(({ workers = 1 }) => workers > 1) ? ['--mca', 'mpi_yield_when_idle', '1'] : []
   const ids = quick ? ['bsp'] : choosable.map(({ id }) => id)
   const options = {
     ...training,
     systems: ['auto', ...Array.from({ length: rounds }, () => ids).flat()],
     hosts: hosts.map(({ workers = 1 }, at) => `${cluster.addresses[1 + at]}:${workers}`),
     workers: hosts.reduce((sum, { workers = 1 }) => sum + workers, 0),
-    mpirunArgs: [...cluster.mpirunArgs, ...yielding],
+    mpirunArgs: cluster.mpirunArgs,
   }
   const command = cluster.command(0, process.execPath, join(dir, 'driver.mjs'), JSON.stringify(options))
   const { stdout } = await promisify(execFile)(...command, { signal })

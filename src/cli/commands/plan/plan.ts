@@ -132,7 +132,12 @@ const hostColumns: readonly Column<NonNullable<Plan['hosts']>[number]>[] = [
   { title: 'free memory', value: ({ freeBytes }) => formatBytes(freeBytes), align: 'right' },
 ]
 
-function formatPlan(plan: Plan, { network, ...settings }: PlanSettings, command: string | undefined, all: boolean): string {
+function formatPlan(
+  plan: Plan,
+  { network, threadsPerProcess, ...settings }: PlanSettings,
+  command: string | undefined,
+  all: boolean,
+): string {
   const { workers, alone, ways, others, leftOut, hosts } = plan
   const { workload, globalBatchSize } = settings
   const most = all ? undefined : shownWays
@@ -154,7 +159,9 @@ function formatPlan(plan: Plan, { network, ...settings }: PlanSettings, command:
     ...table('Systems that train a different model, and may need more steps:', others.slice(0, most)),
     ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
     ...(hosts ? ['', wrapText(choiceOf(plan)?.reason ?? 'No system can train the same model as one worker on these hosts.')] : []),
-    ...(isSlower ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')] : []),
+    ...(isSlower && !hosts
+      ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')]
+      : []),
     ...(command === undefined ? [] : ['', isSlower ? commandFor('solo', { ...settings, workers: 1 }) : command]),
     ...(all || hidden === 0 ? [] : [`(--all shows ${formatCount(hidden)} more)`]),
   ].join('\n')
