@@ -14,7 +14,6 @@ import { intraOpThreadsOf, withFastestBackend } from '../prepare/backend.ts'
 import { omitWorkerOptions } from '../../base/worker-option-names.ts'
 import { isLargeAndSplit } from '../launch/backend-bytes.ts'
 import { present } from '../../base/present.ts'
-import { planSum } from '../../engine/exchange/sum-plan.ts'
 import { recoveryOf } from '../../systems/recovery.ts'
 import { requireModelFits, trainingMemory } from '../launch/training-limits.ts'
 import type { SpreadJob } from './piece-costs.ts'
@@ -128,7 +127,6 @@ function placedJob(spec: PlanSpec, system: AnySystem, spread: Spread, prepared: 
     if (fixedWorkers) throw new ConfigError(`${system.id}: cannot continue on other hosts, because ${fixedWorkers}`)
     planned(spec, system, spec.minWorkers ?? 1, prepared)
   }
-  const sumPlan = !isLocal && job.sharesReplica ? planSum(job.program, job.layout, job.globalBatchSize, workers) : undefined
   const sharesReplica = job.sharesReplica && fabric === 'threads'
-  return trainingMemory({ job: { ...job, ...present({ sumPlan }), sharesReplica }, spread }).job
+  return trainingMemory({ job: { ...job, sharesReplica }, spread }).job
 }

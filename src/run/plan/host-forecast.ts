@@ -1,12 +1,11 @@
 /** Simulates a job with the times that were measured on its hosts. */
 import { sumOf } from '../../base/sums.ts'
 import { type MeasuredRanks, simulate, type Simulated } from '../../engine/dry-run/simulate.ts'
-import { denseStart, messageLength } from '../../engine/exchange/sum-plan.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import type { Cost } from '../../engine/job/virtual-costs.ts'
 import { instructionsOf } from '../../engine/program/program.ts'
 import { passesOverZeros } from '../../engine/parameters/update-rule.ts'
-import { exchangeSeconds, linksOf, secondsAt } from './exchange-times.ts'
+import { exchangeSeconds, linksOf } from './exchange-times.ts'
 import type { Cluster } from './measure-hosts.ts'
 import { type Piece, pieceTimes, type SpreadJob } from './piece-costs.ts'
 
@@ -29,15 +28,9 @@ export async function hostForecast(
 
   const machineOf: number[] = []
   for (const [host, { ranks }] of hosts.entries()) for (const rank of ranks) machineOf[rank] = host
-  const { sumPlan, layout } = job
   const measured: MeasuredRanks = {
     slowness: machineOf.map((host) => hosts[host]!.slowness),
-    secondsOf(operation, size) {
-      const isSparse = sumPlan?.tables.length && operation.kind === 'allReduce' && operation.data.length >= layout.length
-      if (!isSparse) return exchangeSeconds(curves, workers, operation, size)
-      const [denseBytes, rowBytes] = [4 * (layout.length - denseStart(sumPlan)), 4 * workers * messageLength(sumPlan)]
-      return secondsAt(curves.allReduce, denseBytes) + secondsAt(curves.allGather, rowBytes)
-    },
+    secondsOf: (operation, size) => exchangeSeconds(curves, workers, operation, size),
   }
   const simulated = (sumsBeside: boolean) =>
     simulate({ ...job, costs, sumsBeside }, workers, { ...linksOf(curves), machineOf }, signal, measured)

@@ -54,7 +54,7 @@ const timings: Measured<Timing> = {
 
 /** A thread that times a whole model holds up to this many arrays of its size. */
 const timedCopies = 16
-/** So many subgraphs of a large model suffice to estimate the others. */
+/** The number of timed subgraphs from which the others of a large model are estimated. */
 const sampledPieces = 8
 
 const sharedFile = new AsyncLocalStorage<string>()

@@ -1,4 +1,5 @@
 import { TuttiError } from '../../base/errors.ts'
+import { omitWorkerOptions } from '../../base/worker-option-names.ts'
 import { networkLayers, type PlannedLayers, type PlannerName, spreadLayers } from '../../nn/planners/index.ts'
 import { requireFit } from '../../nn/planners/table.ts'
 import { findSystem } from '../../systems/index.ts'
@@ -24,7 +25,7 @@ export async function planLayers({ planner, ...spec }: LayersSpec, options: Plan
   const { model, job } = planned(spec, findSystem('bsp'), workers)
   const layers = networkLayers(model, job.globalBatchSize, job.loss)
   requireFit(planner, layers, workers)
-  const { alone } = await plan({ ...spec, systems: [] }, options)
+  const { alone } = await plan({ ...omitWorkerOptions(spec), workers, systems: [] }, options)
   const operations = layers.reduce((sum, { forward, backward }) => sum + forward + backward, 0)
   const machines = { workers, operationsPerS: operations / alone.secondsPerStep, ...spec.network }
   const { system, systemOptions, ...found } = spreadLayers(planner, layers, machines)

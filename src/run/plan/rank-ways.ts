@@ -4,7 +4,6 @@ import { distinctRanks } from '../../engine/program/representatives.ts'
 import { layOutRank, layOutShared, layOutStaging } from '../../engine/trainer/rank-memory.ts'
 import { rankWorkingBytes } from '../launch/backend-bytes.ts'
 import type { Simulated } from '../../engine/dry-run/simulate.ts'
-import { sparseSavings } from '../../engine/dry-run/step-bytes.ts'
 import { type Candidate, type Candidates, learnsAsOne } from './candidates.ts'
 import type { Plan, Way } from './plan.ts'
 
@@ -34,7 +33,7 @@ function wayOf({ system, job, workers }: Candidate, { seconds, busy, traffic }: 
     rowsPerSecond: (job.globalBatchSize * job.steps) / seconds,
     busy: busy.reduce((sum, share) => sum + share, 0) / workers,
     memoryBytes: fullestRankBytes(job, workers),
-    bytesPerStep: bytes / workers / job.steps - sparseSavings(job, workers),
+    bytesPerStep: bytes / workers / job.steps,
     ...(algorithm && { algorithm }),
   }
 }
