@@ -140,7 +140,7 @@ describe('a report of two versions', () => {
   })
 
   it('keeps the old verdict until all its runs were measured again', () => {
-    const missing = [{ ...syncPart(1).rows[0]!, reason: 'it has not run yet', isPostponed: true }]
+    const missing = [{ ...syncPart(1).rows[0]!, fabric: 'threads' as const, reason: 'it has not run yet', isPostponed: true }]
     expect(syncOf(syncPart(2), syncPart(0.6, {}, { version: 2, missing }))).toMatchObject({ outcome: 'confirmed', version: 1 })
   })
 })

@@ -1,5 +1,6 @@
 /** An experiment tests one statement of the surveys. A refuted statement is a result, so never change an experiment to make it pass. */
 import { groupBy } from '../../../base/group-by.ts'
+import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Clock, race, type Standing, standingsOf } from '../../compare/answers/standing.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 import type { Case, Cell } from '../../compare/verdict/case.ts'
@@ -27,7 +28,7 @@ export interface Experiment {
   /** The part that runs its cases. It has none if it uses only the runs of the table. */
   readonly part?: string
   /** Whether its verdict needs a run of the table or of another experiment. */
-  readonly borrows?: (run: Pick<Missing, 'group' | 'workload' | 'fabric'>) => boolean
+  readonly borrows?: (run: Pick<RunRow, 'group' | 'workload' | 'fabric'>) => boolean
   /** Other programs cannot change its results, so its runs need not wait for a quiet machine. */
   readonly isUntimed?: boolean
   readonly numSeeds?: number
