@@ -67,7 +67,7 @@ export interface RunRow
   readonly bytesPerStep: number
   readonly bytesBetweenProcesses: number
   readonly messagesPerStep: number
-  /** Mean bytes that a worker sends per step. `busiestWorkerBytes` is the maximum. */
+  /** Mean bytes that a worker sends per step. `busiestWorkerBytes` is the most that one worker sends or receives. */
   readonly bytesPerWorkerStep: number
   readonly busiestWorkerBytes: number
   readonly roundsPerWorkerStep: number
@@ -197,6 +197,13 @@ function peakMemory({ ranks, summary }: RunRecord): Pick<RunRow, 'peakBytesPerHo
 /** The phases for starting, evaluating and saving a run. Their traffic does not depend on the system, so the totals exclude it. */
 const besideLearning: ReadonlySet<string> = new Set(['start', 'evaluate', 'assemble', 'checkpoint'])
 
+/** The most that one worker sends or receives for training. */
+export function busiestTraffic({ traffic }: RunRecord, unit: 'bytes' | 'messages'): number {
+  const links = traffic.links.filter(({ phase }) => !besideLearning.has(phase))
+  const ends = [...groupBy(links, ({ from }) => from), ...groupBy(links, ({ to }) => to)]
+  return ends.reduce((most, own) => Math.max(most, sumOf(own.map((link) => link[unit]))), 0)
+}
+
 /**
  * Bytes are counted at the sender, and consecutive ranks share a process. The totals cover only training, while `phases` covers everything.
  */
@@ -205,7 +212,6 @@ function trafficOf(record: RunRecord) {
   const steps = Math.max(1, record.summary.steps - (record.summary.resumedAt ?? 0))
   const perWorkerStep = 1 / (steps * Math.max(1, config.workers))
   const processOf = (rank: number) => Math.floor(rank / Math.max(1, config.threadsPerProcess))
-  const sent = new Map<number, number>()
   const phaseBytes = new Map<string, number>()
   let [bytes, between, messages] = [0, 0, 0]
   for (const link of traffic.links) {
@@ -214,7 +220,6 @@ function trafficOf(record: RunRecord) {
     bytes += link.bytes
     messages += link.messages
     if (processOf(link.from) !== processOf(link.to)) between += link.bytes
-    sent.set(link.from, (sent.get(link.from) ?? 0) + link.bytes)
   }
   const names = [...new Set([...phaseBytes.keys(), ...Object.keys(traffic.phases)])].sort()
   const phases = names.map((phase) => ({
@@ -228,7 +233,7 @@ function trafficOf(record: RunRecord) {
     bytesBetweenProcesses: between / steps,
     messagesPerStep: messages / steps,
     bytesPerWorkerStep: bytes * perWorkerStep,
-    busiestWorkerBytes: Math.max(0, ...sent.values()) / steps,
+    busiestWorkerBytes: busiestTraffic(record, 'bytes') / steps,
     roundsPerWorkerStep: phases.reduce((sum, { phase, rounds }) => sum + (besideLearning.has(phase) ? 0 : rounds), 0),
     phases,
   }
