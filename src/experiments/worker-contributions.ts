@@ -174,15 +174,22 @@ function requireOwnRows({ id }: AnySystem, needs = 'own'): void {
 const requireScore = ({ score, whyUnscored }: ReturnType<typeof scoreOfRun>): number =>
   score?.value ?? refuse(`no score, because ${whyUnscored}`)
 
-async function rowsOfWorkers({ record: { config, ranks }, workload, options, data }: Repeatable) {
+async function rowsOfWorkers({ record: { config, ranks, summary }, workload, options, data }: Repeatable) {
   const { job } = await describeWorkload(workload, options, data)
   requireOwnRows(options.system, job.kind === 'train' && sharesBatches(job.program) ? 'all' : job.rows.needs)
   if (job.kind !== 'train' || job.partition.kind !== 'shared')
     return { parts: numbersByRank(job.rows).map((numbers) => Int32Array.from(upTo(countOf(numbers)), numberAt(numbers))) }
   if (job.rows.visits?.kind === 'sequential') refuse('the rows form a sequence, so no part of them can be left out')
-  if (config.options['inPasses'] || job.program.store?.admission.kind === 'backup' || job.program.store?.turns?.anyPart)
+  if (config.options['inPasses'] || job.program.store?.admission.kind === 'backup')
     refuse('the record does not show which rows each worker saw (train with --partition contiguous)')
-  return { parts: ranks.map(({ rank, steps }) => rowsSeen(job, { rank, worldSize: config.workers }, steps)), isShared: true }
+  const mayTakeOver = job.program.store?.turns?.anyPart === true
+  if (mayTakeOver)
+    process.emitWarning(
+      'explain: a faster worker may have taken batches of others, so each is credited with its planned rows (for fixed rows, train with --partition contiguous)',
+      'TuttiWarning',
+    )
+  const parts = ranks.map(({ rank, steps }) => rowsSeen(job, { rank, worldSize: config.workers }, mayTakeOver ? summary.steps : steps))
+  return { parts, isShared: true }
 }
 
 /** The score of the most frequent class or the mean. Undefined for other metrics. */
