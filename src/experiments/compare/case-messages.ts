@@ -9,6 +9,7 @@ import type { DataReference } from '../../engine/job/job.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import type { SystemReference } from '../../run/user-code/system-reference.ts'
 import type { WorkloadOptions } from '../workloads/run.ts'
+import type { CompareCase } from './spec.ts'
 
 /** The run that a child process executes. */
 export interface CaseSpec {
@@ -18,6 +19,7 @@ export interface CaseSpec {
   /** The user's dataset and model, if the workload is made from them. */
   readonly own?: { readonly data: DataReference; readonly test: DataReference; readonly model: string }
   readonly reach: number | undefined
+  readonly oneOwner: CompareCase['oneOwner']
   readonly warmsUp: boolean
   readonly timings: string | undefined
   /** Replaces `options.train.validation` if that is a dataset. */

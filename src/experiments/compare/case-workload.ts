@@ -5,6 +5,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { epochOrder } from '../../data/rows/order.ts'
+import { partition } from '../../data/rows/partition.ts'
 import { take } from '../../data/rows/take.ts'
 import type { TrainSpec } from '../../run/options/spec.ts'
 import { loadModelFile } from '../../run/user-code/load-model.ts'
@@ -15,6 +16,7 @@ import { defaultModelFor, isModelName, ownDefaults, plainModel, workloadName } f
 import { workloadData, type WorkloadOptions } from '../workloads/run.ts'
 import { requireTarget, tableWorkload, withTestShare } from '../workloads/table-workload.ts'
 import type { AnyWorkload, StatisticWorkload } from '../workloads/workload.ts'
+import type { CompareCase } from './spec.ts'
 
 /** The user's dataset, with test rows, and the network that all systems train on it. */
 export interface OwnTask {
@@ -47,19 +49,28 @@ export function ownTask(rows: Dataset, given: OwnTask['model'] | undefined, syst
   return { id: workloadName(!hasNetwork ? 'table' : typeof model === 'string' ? model : 'model', rows.name), data, model }
 }
 
+type RowOptions = WorkloadOptions & { readonly oneOwner?: CompareCase['oneOwner'] }
+
+function ownersRows(data: Dataset, { oneOwner, seed = 1 }: RowOptions): Dataset {
+  if (!oneOwner) return data
+  const seeded = { seed, ...oneOwner.partition }
+  const { rows } = partition(data, oneOwner.owners, seeded)
+  return take(data, rows.at((seed - 1) % rows.length)!)
+}
+
 /** Loads the rows of a case. Another seed gives a classical system its rows in another order; networks shuffle them anyway. */
-export async function loadCase(id: string, options: WorkloadOptions, own: OwnTask | undefined, signal?: AbortSignal): Promise<LoadedCase> {
+export async function loadCase(id: string, options: RowOptions, own: OwnTask | undefined, signal?: AbortSignal): Promise<LoadedCase> {
   const { rows, seed = 1, memory } = options
   // A shuffled copy would need the memory that the case must do without.
   const reordered = (workload: AnyWorkload, data: Dataset): Dataset =>
     seed === 1 || memory !== undefined || !ignoresOrder(workload) ? data : take(data, epochOrder(seed, 0, data.rows))
   if (own) {
     const { workload, data } = await ownCase(own, findSystem(options.system!), rows)
-    return { workload, data: reordered(workload, data) }
+    return { workload, data: ownersRows(reordered(workload, data), options) }
   }
   const workload = findWorkload(id)
   if (workload.kind === 'agent') return { workload, data: await workloadData(workload, rows) }
-  const convert = (data: Dataset): Dataset => reordered(workload, workload.convert?.(data) ?? data)
+  const convert = (data: Dataset): Dataset => ownersRows(reordered(workload, workload.convert?.(data) ?? data), options)
   return { workload, data: await workloadData({ ...workload, convert }, rows, signal ? { signal } : {}) }
 }
 

@@ -130,6 +130,8 @@ class CasePlanner {
       if (isIgnored?.(one)) return { ...common, plan: postponed }
       const loaded = await this.#load(one, system)
       const { workload, data } = loaded
+      if (one.oneOwner && (one.forecast || workload.kind === 'agent'))
+        throw new ConfigError('compare: oneOwner needs a run on rows — expected no agent and no forecast')
       this.workloads.add(workload)
       const options = this.#isMixed ? { ...given, ...ownTraining(workload, given) } : given
       const reason = whyNot(one, system, data, this.#spec.memoryLimitBytes)
@@ -143,7 +145,7 @@ class CasePlanner {
       const reach = one.reach ?? reachOf(workload, this.#spec)
       const files = [referenceToSystem(system)?.file, own?.model].filter((file) => typeof file === 'string' && !isModelName(file))
       const { restarts, memory, timeoutMs, reproducible, train: { costs } = {} } = options
-      const others = { ...facts, faults: one.faults, restarts, memory, timeoutMs, reproducible, costs, version }
+      const others = { ...facts, faults: one.faults, oneOwner: one.oneOwner, restarts, memory, timeoutMs, reproducible, costs, version }
       // A classical run has earlier scores only near its own target.
       const hash = keyOf(plan, { ...others, ...(workload.kind === 'statistic' && { reach, warmsUp }) }, files as string[])
       this.#keys.set(hash, (this.#keys.get(hash) ?? 0) + 1)
@@ -190,7 +192,7 @@ function networkOn({ fabric, workers, threadsPerProcess }: CompareCase, network:
 }
 
 function optionsOf(one: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
-  const { workload: _, group: __, reach: ___, forecast: ____, emulate, network = spec.network, ...spread } = one
+  const { workload: _, group: __, reach: ___, forecast: ____, oneOwner: _____, emulate, network = spec.network, ...spread } = one
   const { hosts, timeoutMs, reproducible, restarts, workerBatchSize } = spec
   const common = spec.systemOptions && optionsTakenBy(system, spec.systemOptions)
   const batch = workerBatchSize && { globalBatchSize: workerBatchSize * one.workers }

@@ -38,7 +38,7 @@ export async function runCase(planned: PlannedCase, options: RunCaseOptions): Pr
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
-    const spec = { ...plain(planned), system, reach, warmsUp, timings, dir, temporary }
+    const spec = { ...plain(planned), system, oneOwner: one.oneOwner, reach, warmsUp, timings, dir, temporary }
     if (!one.emulate) return await runElsewhere(planned, spec, options)
     using hosts = new CaseHosts(one.emulate)
     return await runElsewhere(planned, { ...spec, options: hosts.placed(spec.options) }, hosts.watched(options))
@@ -53,7 +53,7 @@ export const isInMpiJob = async (): Promise<boolean> => (await import('../../fab
 function runHere({ case: one, options, ...others }: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   onStart()
   const all = { ...options, ...(dir === undefined ? {} : { out: dir, overwrite: true }) }
-  return runLoaded({ ...others, workload: one.workload, options: all }, { ...(signal ? { signal } : {}), onEvent })
+  return runLoaded({ ...others, workload: one.workload, oneOwner: one.oneOwner, options: all }, { ...(signal ? { signal } : {}), onEvent })
 }
 
 async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { onEvent, ...options }: RunCaseOptions): Promise<RunRecord> {

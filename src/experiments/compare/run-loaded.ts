@@ -9,19 +9,21 @@ import { findSystem } from '../../systems/index.ts'
 import { isSearchSystem } from '../../systems/search/parts/define-search.ts'
 import { isStreamSystem } from '../../systems/streams/parts/define-stream.ts'
 import { describeWorkload, rewritten, runWorkload, type WorkloadOptions } from '../workloads/run.ts'
+import type { CaseSpec } from './case-messages.ts'
 import { loadCase, type LoadedCase } from './case-workload.ts'
 import type { PlannedCase } from './plan-cases.ts'
 import { earlierScores } from './earlier-scores.ts'
 
-type CaseToRun = Pick<PlannedCase, 'options' | 'own' | 'reach' | 'warmsUp' | 'timings'> & { readonly workload: string }
+type CaseToRun = Pick<PlannedCase, 'options' | 'own' | 'reach' | 'warmsUp' | 'timings'> & Pick<CaseSpec, 'workload' | 'oneOwner'>
 
 /** The rows and steps with which a classical system warms up. */
 const warmUpSize = { rows: 1000, steps: 2 }
 
 /** @returns the record, even if the run failed @throws the error if the run could not start */
-export async function runLoaded({ workload: id, options, own, reach, warmsUp, timings }: CaseToRun, run: RunOptions): Promise<RunRecord> {
+export async function runLoaded(given: CaseToRun, run: RunOptions): Promise<RunRecord> {
+  const { workload: id, options, own, oneOwner, reach, warmsUp, timings } = given
   const started = performance.now()
-  const loaded = await loadCase(id, options, own, run.signal)
+  const loaded = await loadCase(id, { ...options, oneOwner }, own, run.signal)
   const { workload, data } = loaded
   const system = findSystem(options.system!)
   // Each step of a search fits whole models, so further runs would take too long.

@@ -1,4 +1,5 @@
 import type { Dataset } from '../../data/dataset.ts'
+import type { PartitionOptions } from '../../data/rows/partition.ts'
 import type { FabricName, FaultSpec } from '../../fabric/launch.ts'
 import type { Count, Positive } from '../../base/option-checks.ts'
 import type { SpreadOptions, TrainSpec } from '../../run/options/spec.ts'
@@ -47,6 +48,8 @@ export interface CompareCase extends Pick<WorkloadOptions, 'network' | 'train' |
   /** Overrides `forecast` of the comparison. */
   readonly forecast?: boolean
   readonly emulate?: Emulation
+  /** Divides the training rows among owners, and keeps those of one. Seed 1 takes the first owner, seed 2 the second, and so on. */
+  readonly oneOwner?: { readonly owners: number; readonly partition: PartitionOptions }
 }
 
 /** The runs to compare: a list of `cases`, or every combination of the other lists. */

@@ -91,6 +91,17 @@ export function quickCase(system: AnySystem, run: AnySystem = system): CompareCa
   }
 }
 
+/** Where the defaults do not suit a workload: the best of three settings on seed 100. */
+const chosenOptions: Readonly<Record<string, CompareCase['systemOptions']>> = {
+  'fcm-dist kmeans/mnist': { fuzziness: 1.1 },
+  'mlp-adam perceptron/waveform': { learningRate: 'cosine', learningRateInit: 0.01, alpha: 1 },
+}
+
+function settingOf({ id }: AnySystem, workload: string): Pick<CompareCase, 'system' | 'systemOptions'> {
+  const systemOptions = chosenOptions[`${id} ${workload}`]
+  return { system: id, ...(systemOptions && { systemOptions }) }
+}
+
 /** The runs of an entry and of its baseline. Classical systems, except searches, also run on `mpi`. */
 export function casesOfEntry(entry: Entry, moreWorkers: readonly number[] = []): CompareCase[] {
   const { system, workload: id } = entry
@@ -101,7 +112,7 @@ export function casesOfEntry(entry: Entry, moreWorkers: readonly number[] = []):
   const hasProcesses = kind === 'statistic' && system.family !== 'automl' && least > 1 && system.fabrics.includes('mpi')
   const fabrics = hasProcesses ? (['threads', 'mpi'] as const) : (['threads'] as const)
   return [
-    { ...common, system: baselineOf(entry).id, fabric: 'threads', workers: 1 },
-    ...counts.flatMap((workers) => fabrics.map((fabric) => ({ ...common, system: system.id, fabric, workers }))),
+    { ...common, ...settingOf(baselineOf(entry), id), fabric: 'threads', workers: 1 },
+    ...counts.flatMap((workers) => fabrics.map((fabric) => ({ ...common, ...settingOf(system, id), fabric, workers }))),
   ]
 }

@@ -10,6 +10,8 @@ import { baselineOf, casesOfEntry, type Entry, familyHeads, longEntries, quickCa
 import type { Experiment } from './experiments/experiment.ts'
 import { experiments } from './experiments/index.ts'
 import { simulator } from './experiments/simulator.ts'
+import { pairOf } from './home/ground.ts'
+import { homeParts } from './home/index.ts'
 import type { Preset } from './presets.ts'
 import { surveyRuns } from './survey-views.ts'
 
@@ -26,6 +28,7 @@ export interface Part {
 export const partGroups: Readonly<Record<string, readonly string[]>> = {
   measured: ['rows', 'memory', 'faults', 'sync'],
   simulated: ['network', 'scaling', 'hybrid', 'partition', 'actors', 'surveys'],
+  home: homeParts.map(({ name }) => name),
 }
 
 const agentSeeds = 10
@@ -48,6 +51,10 @@ export function partsOf(preset: Preset): Part[] {
     const cases = seedsUpTo(numSeeds).flatMap((seed) => seeded(casesWith(seed), [seed]))
     return name === undefined ? [] : [{ name, secondsPerRun, isUntimed, cases }]
   })
+  const ofHome = homeParts.map(({ grounds, numSeeds = seeds.length, ...part }) => {
+    const cases = grounds.flatMap((ground) => ground.systems.flatMap((system) => pairOf(ground, system)))
+    return { ...part, cases: seeded(distinct(cases), seedsUpTo(numSeeds)) }
+  })
   return [
     ...seeds.map((seed) => table(`lenet-${seed}`, seed === 1 || preset === 'long' ? 50 : 30, [seed], 'lenet')),
     ...[
@@ -57,6 +64,7 @@ export function partsOf(preset: Preset): Part[] {
       table('agents', 6, seedsUpTo(agentSeeds)),
     ],
     ...ofExperiments,
+    ...ofHome,
   ]
 }
 

@@ -8,6 +8,7 @@ import { type Figure, type Publication, type Section, type Source, tableOf } fro
 import { type Experiment, isInGroup, MissingRuns, Results } from './experiments/experiment.ts'
 import { experiments } from './experiments/index.ts'
 import { simulator, simulatorError, tolerance } from './experiments/simulator.ts'
+import { homeSection } from './home/home-table.ts'
 import type { Missing, PartFile } from './part-file.ts'
 import { partsOf } from './parts.ts'
 import type { Preset } from './presets.ts'
@@ -56,6 +57,7 @@ export function buildSuiteReport(parts: readonly PartFile[]): SuiteReport {
   const missingParts = partsOf(preset).flatMap(({ name }) => (parts.some(({ part }) => part === name) ? [] : [name]))
   const sections = [
     ...judged.flatMap((each) => each.sections),
+    ...homeSection(versions[0]!),
     ...[systemsSection, surveysSection].flatMap((build) => sectionFrom(versions, build)),
     ...missingSection(missing, missingParts),
   ]

@@ -19,6 +19,7 @@ import { isNoisy } from '../compare/verdict/warnings.ts'
 import { findWorkload } from '../workloads/index.ts'
 import { baselineOf, tableGroup } from './entries.ts'
 import { exceedsMemory } from './experiments/memory.ts'
+import { homeBaselines } from './home/index.ts'
 import { type Missing, type PartFile, partsIn, slim, writePart } from './part-file.ts'
 import { identityOf, type Part, partGroups, partsOf } from './parts.ts'
 import { type Preset, suiteVersion } from './presets.ts'
@@ -119,7 +120,7 @@ function selected({ cases }: Part, { systems, redo = systems, workloads }: Suite
   const baselines = own.map(({ system, workload }) => `${baselineOf({ system: findSystem(system), workload }).id} ${workload}`)
   const isBaseline = (one: CompareCase): boolean =>
     one.group === tableGroup && one.workers === 1 && baselines.includes(`${one.system as string} ${one.workload}`)
-  return new Set([...own, ...cases.filter(isBaseline)].map(identityOf))
+  return new Set([...own, ...cases.filter(isBaseline), ...own.flatMap(homeBaselines)].map(identityOf))
 }
 
 interface PartSpec extends SuiteSpec {

@@ -189,7 +189,7 @@ export function systemsSection(results: Results): Section {
     name: 'systems',
     title: 'Every system beside its baseline',
     sentences: [
-      'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. Nothing is tuned. Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.',
+      'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. From version 2 on, fcm-dist and mlp-adam get settings that were chosen on another seed. Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.',
       'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A speed-up is the geometric mean of the ratios for each seed, so it can differ from the ratio of the medians. It leaves out noisy runs if two seeds remain. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
       'A worker is without a core while other threads use it, mostly V8’s compiler. If the workers fill all cores, this can make a run of a few seconds slower than its baseline, which leaves a core free.',
       '“Same model” marks a system that learns the same as its baseline, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',

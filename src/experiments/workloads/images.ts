@@ -49,6 +49,16 @@ export const imageWorkloads = deepWorkloads([
     epochs: 10,
     source: 'Dean et al. 2012',
   },
+  {
+    id: 'wide-mlp/mnist',
+    title: 'a perceptron with five layers of 2,048 units on 6,000 handwritten digits',
+    data: 'mnist',
+    dataOptions: { rows: 6000, testRows: 500 },
+    model: () => mlp([784, 2048, 2048, 2048, 2048, 2048, 10]),
+    recipe: { optimizer: sgd(0.01), schedule: cosine, globalBatchSize: 32 },
+    epochs: 2,
+    source: 'Cireşan, Meier, Gambardella, Schmidhuber 2010',
+  },
   residual(20),
   residual(32),
   // ResNet-110 needs a warm-up before it learns at the full rate (section 4.2 of the paper).

@@ -14,6 +14,17 @@ export const matrixWorkloads = statisticWorkloads([
     source: 'van de Geijn, Watts 1997',
   },
   {
+    id: 'pca/wide',
+    title: 'principal components of generated clusters, 6,000 rows × 5,000',
+    data: 'blobs',
+    dataOptions: { rows: 6000, testRows: 0, dims: 5000, classes: 40 },
+    defaultSystems: ['la-rsvd', 'la-rsvd'],
+    maxSteps: 5,
+    systemOptions: { components: 30 },
+    scoring: { metric: 'explainedVariance' },
+    source: 'Halko, Martinsson, Tropp 2011',
+  },
+  {
     id: 'ols/ill-conditioned',
     title: 'least squares, 4,096 generated rows × 22 with a condition number of about 10⁷',
     data: 'ill-conditioned',

@@ -78,6 +78,16 @@ export const tableWorkloads = deepWorkloads([
     source: 'Cheng et al. 2016',
   },
   {
+    id: 'wide-ctr-dnn/ctr',
+    title: 'a click network whose tables have a million rows, generated clicks',
+    data: 'ctr',
+    dataOptions: { values: 50_000, testRows: 2000 },
+    model: () => ctrNetwork({ ids: 1_000_000, width: 16 }),
+    recipe: { optimizer: clickAdagrad, schedule: schedule.constant(), globalBatchSize: 256, loss: 'binary-cross-entropy' },
+    epochs: 2,
+    source: 'Cheng et al. 2016',
+  },
+  {
     id: 'mf-sgd/movielens',
     title: 'biased matrix factorisation of film ratings, as a network',
     data: 'movielens',

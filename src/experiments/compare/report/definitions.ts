@@ -6,7 +6,7 @@ import { html } from '../../../base/text/html.ts'
 const entries: readonly (readonly [name: string, meaning: string])[] = [
   [
     'Times',
-    'The train time is read from the train clock. It excludes launch, compilation, data loading, warm-up, evaluation and the seeding of km-lloyd. ' +
+    'The train time is read from the train clock. It excludes launch, compilation, data loading, warm-up and evaluation. ' +
       'The total time includes all of these. Both cover the whole run, unless their name ends with “to target”.',
   ],
   [
