@@ -18,7 +18,7 @@ import { checkStatisticProgram } from '../systems/statistic-role.ts'
 import { keepRows } from '../engine/rows/data-reference.ts'
 import type { JobRows, PartitionSpec } from '../engine/job/job.ts'
 import { type Program, withReplaced } from '../engine/program/program.ts'
-import { inRowOrder, largestBlock, type RoleRows } from '../engine/rows/row-plan.ts'
+import { inRowOrder, largestBlock } from '../engine/rows/row-plan.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
 import { built } from './prepare/build-program.ts'
 import { type Count, type NotNegative, requireOptions, shown } from '../base/option-checks.ts'
@@ -128,8 +128,7 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, options: Readonly<Record
   const code = codeOf(system)
   const { takesWeights, takesSparse = false } = code
   const size = isDataset(data) ? { rows: data.rows, width: widthOf(data) } : undefined
-  const sized: { rowsOf?(given: typeof options, table: typeof size): RoleRows } = code
-  const needs = sized.rowsOf?.(options, size) ?? code.rows ?? 'own'
+  const needs = code.rowsOf?.(options, size) ?? code.rows ?? 'own'
   const partition = spec.partition ?? (code.rowsOf && needs !== 'own' ? undefined : code.partition)
   if (partition !== undefined) checkPartition('fit', partition)
   if (needs !== 'own' && !('learner' in system) && partition !== undefined && partition.kind !== 'shared')

@@ -16,13 +16,19 @@ export function requirePlannable(workload: AnyWorkload | undefined): asserts wor
 }
 
 /** Chooses the system for `--system auto`, and prints the reason. */
-export async function chosenSystem(workload: AnyWorkload, options: WorkloadOptions, data: Dataset, output: Output): Promise<AnySystem> {
+export async function chosenSystem(
+  workload: AnyWorkload,
+  options: WorkloadOptions,
+  data: Dataset,
+  output: Output,
+  signal: AbortSignal,
+): Promise<AnySystem> {
   requirePlannable(workload)
   const { chooseSystem } = await import('../../run/plan/choose-system.ts')
   const { trainSpec } = await import('../../experiments/workloads/run.ts')
   const { findSystem } = await import('../../systems/index.ts')
   const spec = trainSpec(workload as DeepWorkload, { ...options, system: 'solo' }, data)
-  const { system, reason } = await showMeasuring(output, (onProgress) => chooseSystem(spec, { onProgress }))
+  const { system, reason } = await showMeasuring(output, (onProgress) => chooseSystem(spec, { onProgress, signal }))
   if (!output.json) output.note(reason)
   return findSystem(system)
 }

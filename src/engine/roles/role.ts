@@ -324,8 +324,8 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
    * rows, a `stream` for {@link Site.readRows}, or `splits` for {@link Site.readSplit}. A process stores only the rows that its workers need.
    */
   readonly rows?: RoleRows
-  /** Replaces `rows` in `fit`, if the rows that a worker gets depend on the options. */
-  rowsOf?(options: O): RoleRows
+  /** Replaces `rows` in `fit`, if the rows that a worker gets depend on the options or on the size of the table. */
+  rowsOf?(options: O, size?: Pick<RoleShape, 'rows' | 'width'>): RoleRows
   /** The partition if the user names none (default: one block of consecutive rows per worker). */
   readonly partition?: PartitionSpec
   /** The system uses `data.weight`. Without this, `sampleWeight` is rejected. */

@@ -47,7 +47,7 @@ export const hacChain = defineRoleSystem({
   workloads: ['hac/blobs'],
   deviations: [
     'Complete and average linkage store the distances between all pairs, as does Ward’s linkage for few rows. Rank 0 then searches alone, as it does for single linkage on a small table.',
-    'Ward’s linkage follows many chains at once, and merges all their reciprocal nearest neighbours in one round.',
+    'Ward’s linkage follows many chains at once, and merges all their reciprocal nearest neighbours in one round. So it may break ties differently from a single chain.',
   ],
   tuning:
     'The time grows with rows² × columns. With single linkage, the workers synchronise for every row, so they help only if rows × columns is large.',

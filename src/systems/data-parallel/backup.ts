@@ -27,7 +27,7 @@ export const backup = defineSystem({
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: () => 0 },
   deviations: [
-    'Between processes, each shard takes its own first N gradients, as in the paper. Within one process, all shards take the same N.',
+    'Between processes, each shard takes its own first N gradients, as in the paper, so the shards in a checkpoint may be from different steps. Within one process, all shards take the same N.',
     'The global batch is split across all N + b workers. A step learns from the rows of N workers, and the other rows are skipped in that epoch.',
     'Workers synchronise for each evaluation and at the end. There they do wait for the slowest worker.',
     'All workers restart if one is lost. The server of the paper continues with the remaining workers.',

@@ -59,7 +59,7 @@ export const sblast = defineRoleSystem({
   },
   deviations: [
     'The coordinator stores the parameters and the history, and does the vector algebra. The paper shards these, too. Here a lost replica holds no needed state, and the others only repeat the step.',
-    'With at least four replicas, the fast ones are also the servers: each passes on one shard of the parameters, and sums one shard of the gradients.',
+    'With at least four replicas, the fast ones are also the servers: each passes on one shard of the parameters, and sums one shard of the gradients. If a server suddenly becomes slow, the current step waits for it.',
     'The coordinator scores each accepted point on the test rows while the replicas wait.',
     'Replicas send their sums on request: servers after their last portion of a batch, and the others also before it.',
   ],

@@ -14,9 +14,9 @@ import { componentsSystem } from './parts/decomposition-system.ts'
 export const pcaDist = defineRoleSystem({
   ...componentsSystem,
   id: 'pca-dist',
-  title: 'Principal components by one all-reduce',
+  title: 'Principal components by all-reduce',
   module: import.meta.url,
-  summary: 'One all-reduce sums the covariance matrix. Its eigenvectors are the components.',
+  summary: 'The workers sum the covariance matrix once. Its eigenvectors are the components.',
   reference: {
     authors: 'Pearson; Chan, Golub, LeVeque',
     title: 'On lines and planes of closest fit; Updating formulae and a pairwise algorithm for computing sample variances',

@@ -66,7 +66,11 @@ export const linDual = defineRoleSystem({
   epochsPerStep: () => visitsPerStep,
   options: {
     ...dualOptions,
-    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no gradient of the dual exceeds this; the gradients start at 1' }),
+    tol: option.number({
+      default: 1e-4,
+      min: 0,
+      doc: 'stop when no gradient of the dual exceeds this; the gradients start at 1; with parallel=rows, it limits the relative duality gap',
+    }),
     parallel,
   },
   metric: { name: 'dual objective', better: 'lower' },

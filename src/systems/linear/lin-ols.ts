@@ -122,16 +122,16 @@ const learner: StatisticLearner<ReturnType<typeof layOut>> = {
  * Use this system for exact least squares or ridge regression with many rows and a moderate number of columns.
  *
  *   X_j, y_j: the rows of worker j, minus their mean m_j
- *   A = Σ_j X_jᵀX_j + n_j·(m_j − m)(m_j − m)ᵀ, and b likewise      one all-reduce
+ *   A = Σ_j X_jᵀX_j + n_j·(m_j − m)(m_j − m)ᵀ, and b likewise      all-reduce
  *   (A + λI)·w = b                                                 by Cholesky; the intercept follows from m
  */
 export const linOls = defineStatisticSystem({
   id: 'lin-ols',
-  title: 'Least squares by one all-reduce',
+  title: 'Least squares by all-reduce',
   family: 'linear',
   learns: 'linear',
   module: import.meta.url,
-  summary: 'Each worker computes the Gram matrix of its rows. One all-reduce and a Cholesky solve give the exact solution.',
+  summary: 'Each worker computes the Gram matrix of its rows. Their sum and a Cholesky solve give the exact solution.',
   reference: { authors: 'Gauss', title: 'Theoria combinationis observationum', venue: 'normal equations', year: 1823 },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   reveals: 'sums',

@@ -292,7 +292,7 @@ function localStatistics(site: Site, saved: State | undefined): StreamLearner {
     *process(block) {
       for (let start = 0; ; ) {
         const message = yield* receive(['rows', 'compute', 'drop', 'replay', 'widen', 'end'], parent)
-        for (const child of children) yield* send(child.start, message.kind, ...([message] as never))
+        for (const child of children) yield* send(child.start, message.kind as 'rows', message as never)
         if (message.kind === 'end') return
         if (message.kind === 'compute')
           yield* send(parent, 'result', yield* bestSplit(post, children, search.best(statistics, message.leaf)))

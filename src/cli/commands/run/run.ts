@@ -176,7 +176,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   clock.enter('prepare')
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic
-    ? await chosenSystem(workload, { ...options, ...present({ resume: flags.resume }) }, data, output)
+    ? await chosenSystem(workload, { ...options, ...present({ resume: flags.resume }) }, data, output, stop.signal)
     : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(flags.resume)
   using display = new RunDisplay(output, {
