@@ -47,7 +47,7 @@ describe('a row of the table', () => {
       }),
     )
     const [section] = homeSection(new Results(groupCases(rows), missing, 0.2, 2))
-    return section?.tables[0]!.rows[0]!.slice(3).map(textOf)
+    return section?.tables[0]?.rows[0]?.slice(3).map(textOf)
   }
 
   it('needs a larger gain if it is simulated', () => {
