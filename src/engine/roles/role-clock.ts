@@ -116,6 +116,25 @@ export class RoleClock extends StepClock {
     if (this.#shared?.isOn) this.#turnAt = cpuSeconds()
   }
 
+  /** Runs a role on `virtual`. Other workers also get their turns while it waits for a promise, and their time is not its own. */
+  *pausingAtPromises<R>(role: Task<R>): Task<R> {
+    let next = role.next()
+    while (!next.done) {
+      const isPromise = next.value instanceof Promise
+      let value: unknown
+      if (isPromise) this.#measure()
+      try {
+        value = yield next.value
+      } catch (error) {
+        next = role.throw(error)
+        continue
+      }
+      if (isPromise && this.#shared?.isOn) this.#turnAt = cpuSeconds()
+      next = role.next(value)
+    }
+    return next.value
+  }
+
   /** Starts a request, waits for it, and books the wait as exchange. */
   *exchange(name: string, start: () => Request): Task {
     const from = this.now()

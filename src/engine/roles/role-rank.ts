@@ -120,7 +120,8 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
   yield comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`)
   using _ = code.worksInKernels ? compileLater(rank) : undefined
   clock.start()
-  const outcome = (yield* roleNamed(code, site.role)(site)) as Outcome | undefined
+  const role = roleNamed(code, site.role)(site)
+  const outcome = (yield* rank.isVirtual ? clock.pausingAtPromises(role) : role) as Outcome | undefined
   clock.charge()
   const times = clock.times()
   yield* end()

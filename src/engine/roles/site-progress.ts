@@ -129,7 +129,9 @@ export function siteProgress(
     *exchangeStatistic(instruction): Task {
       exchanging ??= { exchanges: new Exchanges(noProgram, rank), array: () => summed, beforeSum() {}, isNews: () => true }
       const work = ruleOf(instruction).perform(instruction, exchanging)
+      const from = clock.now()
       if (work !== undefined) yield* work as Task
+      clock.bookWait(from)
     },
     *startClock(): Task {
       yield* clock.collective('start', () => rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))

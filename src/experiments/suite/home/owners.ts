@@ -1,5 +1,6 @@
 /** The home grounds of the systems whose rows stay with their owners. Without such a system, each owner would learn alone. */
 import type { PartitionOptions } from '../../../data/rows/partition.ts'
+import { findWorkload } from '../../workloads/index.ts'
 import { type Changes, type Ground, simulated } from './ground.ts'
 
 interface Owners extends Changes {
@@ -12,7 +13,7 @@ interface Owners extends Changes {
 
 function ownersGround(systems: readonly string[], alone: string, { owners, partition, rowsText, ...given }: Owners): Ground {
   // An epoch on few rows has few steps.
-  const budget = alone === 'solo' && { until: { steps: 1000 } }
+  const budget = findWorkload(given.workload).kind === 'deep' && { until: { steps: 1000 } }
   return {
     id: systems[0]!,
     systems,
