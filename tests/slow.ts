@@ -96,6 +96,7 @@ const slowFiles: readonly string[] = [
   'tests/contracts/forecast-options.test.ts',
   'tests/contracts/letters.test.ts',
   'tests/contracts/losses.test.ts',
+  'tests/contracts/many-workers.test.ts',
   'tests/contracts/model-settings.test.ts',
   'tests/contracts/options.test.ts',
   'tests/contracts/resident.test.ts',
