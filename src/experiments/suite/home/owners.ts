@@ -24,7 +24,7 @@ function ownersGround(systems: readonly string[], alone: string, { owners, parti
   }
 }
 
-const uneven = (alpha: number) => ({ partition: { kind: 'dirichlet', alpha, minRows: 32 }, rowsText: 'with uneven classes' }) as const
+const uneven = (alpha: number) => ({ partition: { kind: 'dirichlet', alpha }, rowsText: 'with uneven classes' }) as const
 
 export const ownerGrounds: readonly Ground[] = [
   ownersGround(['fl-fedavg', 'fl-fedprox', 'fl-secagg'], 'solo', {
