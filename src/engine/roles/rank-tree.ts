@@ -45,11 +45,15 @@ export function* mergeAll(site: TreeSite, own: Uint8Array, merge: (parts: readon
   const { parent, children } = rankTree(site, 2)
   const parts = [own]
   for (const child of children) parts.push((yield* site.receive(mergeTag, child.start)).bytes)
-  let merged = children.length === 0 ? own : merge(parts)
-  if (parent !== undefined) {
-    yield* site.send(parent, mergeTag, merged)
-    merged = (yield* site.receive(mergeTag, parent)).bytes
-  }
-  for (const child of children) yield* site.send(child.start, mergeTag, merged)
-  return merged
+  const merged = children.length === 0 ? own : merge(parts)
+  if (parent !== undefined) yield* site.send(parent, mergeTag, merged)
+  return yield* passDown(site, merged)
+}
+
+/** Gives all workers the bytes of rank 0. Unlike a broadcast, it does not time out while rank 0 computes. */
+export function* passDown(site: TreeSite, own: Uint8Array): Task<Uint8Array> {
+  const { parent, children } = rankTree(site, 2)
+  const bytes = parent === undefined ? own : (yield* site.receive(mergeTag, parent)).bytes
+  for (const child of children) yield* site.send(child.start, mergeTag, bytes)
+  return bytes
 }

@@ -116,20 +116,19 @@ export class RoleClock extends StepClock {
     if (this.#shared?.isOn) this.#turnAt = cpuSeconds()
   }
 
-  /** Runs a role on `virtual`. Other workers also get their turns while it waits for a promise, and their time is not its own. */
+  /** Runs a role on `virtual`. The work of its promises is its own, but other workers may get a turn before it continues. */
   *pausingAtPromises<R>(role: Task<R>): Task<R> {
     let next = role.next()
     while (!next.done) {
-      const isPromise = next.value instanceof Promise
+      const measured = this.#shared?.isOn && next.value instanceof Promise ? next.value.finally(() => this.#measure()) : undefined
       let value: unknown
-      if (isPromise) this.#measure()
       try {
-        value = yield next.value
+        value = yield measured ?? next.value
       } catch (error) {
         next = role.throw(error)
         continue
       }
-      if (isPromise && this.#shared?.isOn) this.#turnAt = cpuSeconds()
+      if (measured) this.#turnAt = cpuSeconds()
       next = role.next(value)
     }
     return next.value

@@ -16,7 +16,7 @@ import { linksByDistance, storedLinks } from './parts/stored-links.ts'
 import { followManyChains } from './parts/many-chains.ts'
 import { requireMemory } from '../../base/memory/machine.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
-import { mergeOverTree } from '../shared/merge-over-tree.ts'
+import { passDown } from '../../engine/roles/rank-tree.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { clusteringSystem } from './parts/clustering-system.ts'
 
@@ -71,7 +71,7 @@ export const hacChain = defineRoleSystem({
       const merges = roomForMerges(rows)
       if (!isAlone || rank === 0) yield* findMerges(isAlone ? { ...site, worldSize: 1 } : site, linkage, distance, merges)
       // A collective could time out during a long search of rank 0, so the others wait for a message.
-      if (isAlone) yield* mergeOverTree(site, new Uint8Array(0))
+      if (isAlone) yield* passDown(site, new Uint8Array(0))
       site.endIf(true)
       if (rank > 0) {
         yield* site.step(0, {})

@@ -7,7 +7,7 @@ import type { Recipe } from '../shared/recipe.ts'
 import { permutation, type Rng, word } from '../../base/rng.ts'
 import { type Site, type State, type Task, waitFor } from '../../engine/roles/role.ts'
 import type { RowNames } from '../search/parts/trials.ts'
-import { mergeOverTree } from '../shared/merge-over-tree.ts'
+import { mergeAll, passDown } from '../../engine/roles/rank-tree.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
 import { fewLabelsSystem } from './parts/few-labels-system.ts'
 
@@ -130,7 +130,7 @@ function* fitMembers(site: Site, models: PoolModels, labels: Int32Array, count: 
   for (let member = site.rank; files.length < count; member += site.worldSize) {
     const rows = count === 1 ? labelled : drawn(site.sharedRng(member, step))
     const own = member < count ? ((yield models.fit(rows, labels)) as Uint8Array) : new Uint8Array(0)
-    if (count === 1) files.push(yield* mergeOverTree(site, own))
+    if (count === 1) files.push(yield* passDown(site, own))
     else files.push(...(yield* site.gather(own)))
   }
   return files.slice(0, count).map((bytes) => models.load(bytes))
@@ -155,7 +155,7 @@ function best(candidates: Candidate[], count: number): Candidate[] {
 
 function* bestOfAll(site: Site, own: Candidate[], count: number): Task<Candidate[]> {
   const decode = (bytes: Uint8Array) => decodeJson(bytes) as Candidate[]
-  return decode(yield* mergeOverTree(site, encodeJson(own), (...both) => encodeJson(best(both.flatMap(decode), count))))
+  return decode(yield* mergeAll(site, encodeJson(own), (parts) => encodeJson(best(parts.flatMap(decode), count))))
 }
 
 /** The state has all rows that were asked for, in order, with the predictions for them at that time. */
