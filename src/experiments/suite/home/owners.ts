@@ -19,7 +19,7 @@ function ownersGround(systems: readonly string[], alone: string, { owners, parti
     systems,
     situation: `${owners} owners ${rowsText}`,
     setting: { ...simulated(8, 'wan'), train: { partition }, ...given },
-    baseline: { title: `one owner alone, with ${alone}`, system: alone, workers: 1, oneOwner: { owners, partition }, ...budget },
+    baseline: { title: `one owner alone, with ${alone}`, system: alone, workers: 1, train: {}, oneOwner: { owners, partition }, ...budget },
     measure: 'error',
   }
 }
