@@ -103,6 +103,7 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
       text: 'it learns the same as bsp, in less time with embeddings, and in the same time without them',
       source: 'derived: it sends only the rows of a table that a batch uses',
       isProperty: true,
+      explanation: 'Our `bsp` also sends only the rows that the batches use.',
       setup: 'a model of clicks with embeddings, 4 workers, 1 Gbit/s',
       ...against('bsp', 'bsp, which gathers the rows of all batches'),
       figures: {
