@@ -128,7 +128,7 @@ const ofSystems: Readonly<Record<string, Job>> = {
   'ad-hst': job('anomalies/blobs', 4000, 2, { nTrees: 64, height: 8 }),
   'ssl-labelprop': job('labelprop/waveform', 3200, 3),
   'al-pool': job('active/waveform', 16_000, 2),
-  'ssl-fixmatch': { ...job('cnn/mnist-few', 640, 1), train: { globalBatchSize: 64 } },
+  'ssl-fixmatch': { ...job('cnn/mnist-few', 1280, 1), train: { globalBatchSize: 192 } },
   treeshap: job('explain/waveform', 640, 1, { rowsPerStep: 640, background: 10 }),
   'automl-cv': search({ points: 6 }),
   'automl-sha': search({ candidates: 36 }),

@@ -16,7 +16,7 @@ import { copiedOfRows, copiedState, type RankResult } from '../job/rank-result.t
 import { RoleClock } from './role-clock.ts'
 import { rowReader } from './row-stream.ts'
 import { RoleSaver } from './role-saver.ts'
-import { type Outcome, type Place, type Role, type RoleCode, type RoleShape, type Site, waitFor } from './role.ts'
+import { type Outcome, type Place, type Role, type RoleCode, type RoleShape, type Site, waitFor, type Task } from './role.ts'
 import { largestBlock, type RowBlock } from '../rows/row-plan.ts'
 import { layOutProcess, type NeededRows, type ProcessNeeds } from '../rows/row-layout.ts'
 import { noSplits, readsOnDemand, splitReader } from '../rows/split-reader.ts'
@@ -120,7 +120,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
   yield comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`)
   using _ = code.worksInKernels ? compileLater(rank) : undefined
   clock.start()
-  const role = roleNamed(code, site.role)(site)
+  const role = roleNamed(code, site.role)(site) as Task<Outcome | undefined>
   const outcome = (yield* rank.isVirtual ? clock.pausingAtPromises(role) : role) as Outcome | undefined
   clock.charge()
   const times = clock.times()
