@@ -107,7 +107,7 @@ it('uses several cores for the same model, but one with --reproducible', slow, a
 it('boosts on fewer workers if their number does not fit into memory', slow, async () => {
   const out = join(folder, 'fewer')
   const flags = '--estimator gradient-boosting --workers 32 --memory 250MB --set n-estimators=1'.split(' ')
-  const { exitCode, stderr } = await runCommand(['fit', table(60, 3), ...flags, '--out', out, '--json'])
+  const { exitCode, stderr } = await runCommand(['fit', table(60, 400), ...flags, '--out', out, '--json'])
   expect(exitCode, stderr).toBe(0)
   expect(readRun(out).config.workers).toBeLessThan(32)
   expect(stderr).toContain('32 workers do not fit into memory')
