@@ -5,7 +5,7 @@
 import { networkProfiles } from '../../../fabric/link-costs.ts'
 import type { CompareCase } from '../../compare/spec.ts'
 
-/** What a system should lower. */
+/** The figure that a system should lower. */
 export type Measure = 'time to target' | 'time' | 'time of a step' | 'error' | 'memory'
 
 /** Settings that replace those of a situation. */
