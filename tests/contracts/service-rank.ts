@@ -2,6 +2,9 @@
  * Workers with service threads. The workers sum among themselves while the services do the same. Each worker synchronises with its service
  * in shared memory. On fabrics with processes, each worker also queries all services through the mailbox.
  */
+import { readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import type { Request } from '../../src/fabric/communicator.ts'
 import type { RankEnvironment, RankModule, RankTask } from '../../src/fabric/launch.ts'
 
@@ -17,8 +20,8 @@ export interface ServiceResult {
 }
 
 export interface ServiceJob {
-  /** When the workers start the first round, in ms since 1970. The services are idle until then, however late a worker has started. */
-  readonly idleUntil: number
+  /** The services are idle for `ms` after all threads have started. These meet in `folder`, because a slow start must not time out. */
+  readonly idle?: { readonly ms: number; readonly folder: string }
 }
 
 export const rankModule: RankModule<ServiceJob, ServiceResult> = {
@@ -28,7 +31,7 @@ export const rankModule: RankModule<ServiceJob, ServiceResult> = {
     const { comm } = env
     const words = meetingPlace(env)
     const data = env.allocate('float32', 100, 'sum')
-    yield new Promise((resolve) => setTimeout(resolve, env.job.idleUntil - Date.now()))
+    yield leaveServicesIdle(env)
     for (let round = 1; round <= rounds; round++) {
       data.fill(comm.rank + 1)
       Atomics.store(words, 0, round)
@@ -43,6 +46,7 @@ export const rankModule: RankModule<ServiceJob, ServiceResult> = {
   *serve(env) {
     const words = meetingPlace(env)
     const data = new Float32Array(37)
+    if (env.job.idle) writeFileSync(join(env.job.idle.folder, `service ${env.rank}`), '')
     for (let round = 1; round <= rounds; round++) {
       yield env.until('the rank', () => Atomics.load(words, 0) >= round)
       data.fill(10 * (env.comm.rank + 1))
@@ -53,6 +57,13 @@ export const rankModule: RankModule<ServiceJob, ServiceResult> = {
     }
     if (env.mailbox !== undefined) yield* answer(env)
   },
+}
+
+async function leaveServicesIdle({ job: { idle }, rank, worldSize }: RankEnvironment<ServiceJob>): Promise<void> {
+  if (!idle) return
+  writeFileSync(join(idle.folder, `worker ${rank}`), '')
+  while (readdirSync(idle.folder).length < 2 * worldSize) await setTimeout(20)
+  await setTimeout(idle.ms)
 }
 
 /** An array that a worker shares with its service: [round of the worker, round of the service, sum of the services]. */

@@ -1,10 +1,14 @@
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { FabricName } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { ServiceJob, ServiceResult } from './service-rank.ts'
 import { slow, slowExcept } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
 
 const module = await rankModule('service-rank.ts')
+const folder = tempFolder('service')
 const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?: number }[] = [
   { fabric: 'threads', workers: 3 },
   ...(hasMpi()
@@ -17,7 +21,7 @@ const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?:
 
 describe('service threads', () => {
   it.each(cases)('$fabric, $workers workers', { ...slowExcept(0), timeout: 60_000 }, async (each) => {
-    const result = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job: { idleUntil: 0 }, timeoutMs: 20_000 })
+    const result = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job: {}, timeoutMs: 20_000 })
     expect(result.error).toBeUndefined()
     const ranks = Array.from({ length: each.workers }, (_, rank) => rank)
     const sum = (each.workers * (each.workers + 1)) / 2
@@ -38,7 +42,7 @@ describe('service threads', () => {
   })
 
   it.each(cases)('$fabric: a service may be idle for longer than the timeout', { ...slow, timeout: 60_000 }, async (each) => {
-    const job = { idleUntil: Date.now() + 4500 }
+    const job = { idle: { ms: 3500, folder: mkdtempSync(join(folder, each.fabric)) } }
     const { error } = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job, timeoutMs: 2500 })
     expect(error).toBeUndefined()
   })
