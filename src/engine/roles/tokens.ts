@@ -2,6 +2,8 @@
  * Tokens are parts of a model that move between workers. Only one worker holds a token at a time, so it needs no lock. The holder updates
  * the token and passes it to a random worker. After its last visit, a token returns to rank 0.
  *
+ * Each message also has the length of its sender's queue. A worker with a long queue gets fewer tokens, or all would pile up there.
+ *
  *     for (let token; (token = yield* tokens.take()); ) { learn(token); yield* tokens.pass(token) }
  */
 import type { F32 } from '../../base/memory/dtype.ts'
@@ -17,6 +19,8 @@ const all = Object.values(tags)
 const messageTokens = 100
 /** A worker polls for messages after this many tokens. */
 const lookEvery = 32
+/** A queue is long if it exceeds an equal share of the tokens by this factor. */
+const longQueue = 1.5
 
 /** The number, size and lifetime of the tokens. */
 export interface Journey {
@@ -45,7 +49,10 @@ export class Tokens {
   readonly #queue: Token[]
   /** The outgoing message for each rank. The last entry collects the finished tokens for rank 0. */
   readonly #leaving: Leaving[]
+  /** The last known length of each other worker's queue. */
+  readonly #lengths: Float32Array
   #isRecalled = false
+  /** The tokens taken since the last message. */
   #taken = 0
   /** The finished tokens; on rank 0 only. */
   readonly home: Token[] = []
@@ -58,10 +65,11 @@ export class Tokens {
     this.#random = site.rng(201)
     this.#queue = [...own]
     const { worldSize } = site
+    this.#lengths = new Float32Array(worldSize)
     this.#leaving = Array.from({ length: worldSize + 1 }, (_, to) => ({
       tag: to === worldSize ? tags.home : tags.tokens,
       to: to % worldSize,
-      values: new Float32Array(messageTokens * this.#width),
+      values: new Float32Array(messageTokens * this.#width + 1),
       count: 0,
     }))
   }
@@ -80,25 +88,38 @@ export class Tokens {
         for (let to = 1; to < worldSize; to++) yield* send(to, tags.end, new Uint8Array(0))
         return undefined
       }
-      const isIdle = this.#queue.length === 0
+      // A worker reads all waiting messages before it continues. Otherwise it would seem idle, and pass its tokens on one by one.
+      const isEmpty = this.#queue.length === 0
+      const waiting = isEmpty || this.#taken % lookEvery === 0 ? yield* poll(all) : undefined
+      if (!waiting && !isEmpty) {
+        this.#taken++
+        return this.#queue.shift()
+      }
       // An idle worker sends its partly filled messages, because other workers may be waiting for these tokens.
-      if (isIdle) for (const message of this.#leaving) yield* this.#deliver(message)
-      const message = isIdle ? yield* receive(all) : this.#taken++ % lookEvery === 0 ? yield* poll(all) : undefined
-      if (message === undefined) return this.#queue.shift()
+      if (!waiting) for (const message of this.#leaving) yield* this.#deliver(message)
+      const message = waiting ?? (yield* receive(all))
+      this.#taken = 0
       if (message.tag === tags.end) return undefined
       if (message.tag === tags.recall) this.#isRecalled = true
-      else this.#unpack(message.bytes, message.tag === tags.home ? this.home : this.#queue)
+      else this.#unpack(message.bytes, message.from, message.tag === tags.home ? this.home : this.#queue)
     }
   }
 
   /** Passes a token on to a random worker. */
   *pass(token: Token): Task {
-    const { rank, worldSize } = this.#site
     token[this.#width - 1]!++
-    const to = this.#random.integer(worldSize)
+    const to = this.#nextHolder()
     if (this.#hasEnded(token)) yield* this.#goHome(token)
-    else if (to === rank) this.#queue.push(token)
+    else if (to === this.#site.rank) this.#queue.push(token)
     else yield* this.#put(token, to)
+  }
+
+  /** The second draw is final, so even the slowest worker learns from its rows. */
+  #nextHolder(): number {
+    const { rank, worldSize } = this.#site
+    const drawn = this.#random.integer(worldSize)
+    const length = drawn === rank ? this.#queue.length : this.#lengths[drawn]!
+    return length * worldSize > longQueue * this.#journey.count ? this.#random.integer(worldSize) : drawn
   }
 
   #hasEnded(token: Token): boolean {
@@ -118,14 +139,18 @@ export class Tokens {
 
   *#deliver(message: Leaving): Task {
     if (message.count === 0) return
-    const bytes = new Uint8Array(message.values.buffer, 0, 4 * message.count * this.#width)
+    const end = message.count * this.#width
+    message.values[end] = this.#queue.length
+    const bytes = new Uint8Array(message.values.buffer, 0, 4 * (end + 1))
     message.count = 0
     yield* this.#site.send(message.to, message.tag, bytes)
   }
 
-  #unpack(bytes: Uint8Array, into: Token[]): void {
+  #unpack(bytes: Uint8Array, from: number, into: Token[]): void {
     const values = new Float32Array(bytes.slice().buffer)
-    for (let at = 0; at < values.length; at += this.#width) into.push(values.subarray(at, at + this.#width))
+    const end = values.length - 1
+    this.#lengths[from] = values[end]!
+    for (let at = 0; at < end; at += this.#width) into.push(values.subarray(at, at + this.#width))
   }
 }
 

@@ -38,6 +38,15 @@ describe('mf-nomad', () => {
     for (const workers of [1, 4]) expect(error(await factorise({ workers }))).toBeLessThan(0.2)
   })
 
+  it('sends items in bundles, and fewer of them to a slow worker', slow, async () => {
+    const many = ratingsFor(Array.from({ length: 24_000 }, (_, n) => [n % 12, Math.floor(n / 12)] as const))
+    const faults = [{ rank: 3, kind: 'slow', afterOperations: 0, factor: 3 }] as const
+    const { traffic } = await factorise({ data: many, workers: 4, maxSteps: 8, systemOptions: { factors: 50 }, faults })
+    const sentTo = (rank: number) => traffic.links.find(({ phase, from, to }) => phase === 'post' && from === 1 && to === rank)!
+    expect(sentTo(3).bytes).toBeLessThan(0.6 * sentTo(2).bytes)
+    expect(sentTo(2).bytes / sentTo(2).messages).toBeGreaterThan(5 * 4 * 53)
+  })
+
   it('resumes a finished run with any number of workers', slow, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-graphs-'))
     const half = await factorise({ workers: 3, out, maxSteps: 20 })
