@@ -9,6 +9,7 @@ import { dot } from '../../../base/sums.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import { layOutMoments, momentsOfAll } from '../../shared/moments/class-moments.ts'
 import { asComponents, type Components, countOf } from './components.ts'
+import { addPowers, layOutPower } from './native-power.ts'
 import { fillZeroRows, straighten } from './straighten.ts'
 import { layOutEigen, symmetricEigen, turn } from './symmetric-eigen.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
@@ -40,6 +41,7 @@ export function layOutSubspace(shape: RoleShape<SubspaceOptions>, allocate: Allo
     /** Σ x·(x·Q)ᵀ, `[d, padded(l)]`. */
     products: allocate('float64', d * padded(l), 'products'),
     scratch: allocate('uint8', powerBytes(d, l), 'kernel scratch'),
+    native: layOutPower(shape, padded(l), allocate),
     moments: layOutMoments(shape, 1, allocate),
     eigen: layOutEigen(l, allocate),
   }
@@ -77,7 +79,8 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>) {
       }
     }
     products.fill(0)
-    for (const { start, end } of partsOf(data, range))
+    const rest = addPowers(site, memory.native, moments.origin, memory, products)
+    for (const { start, end } of partsOf(data, { start: rest, end: range.end }))
       kernels.power(start, end, moments.origin, visible.weight, memory, products, memory.scratch)
     for (let a = 0; a < l; a++) {
       let sum = 0
