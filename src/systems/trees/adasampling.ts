@@ -7,11 +7,16 @@ import { Tally } from './parts/tally.ts'
 import { decodeTrees, encodeTree } from './parts/tree.ts'
 import type { RoleShape, Site, State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
+import { upTo } from '../../base/up-to.ts'
 import { rankTree } from '../../engine/roles/rank-tree.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
 import { committeeSystem, depth, learningRate, localRounds } from './parts/vote-options.ts'
 
-const messages = defineMessages({ sample: sampleFields, round: { alpha: 'float64', tree: 'uint8[]' }, end: {} })
+const messages = defineMessages({ sample: sampleFields, bundle: { alphas: 'float64[]', trees: 'uint8[]' } })
+
+/** The workers only score the trees, so they get several at once. The bundles double up to this size. */
+const mostTrees = 32
 
 const options = {
   depth,
@@ -40,7 +45,7 @@ const windows = 8
  *              S_j ← the s·n_j consecutive rows on which AdaBoost learns the         the very hardest rows are
  *                    classifier with the lowest error on all rows of worker j        often noise
  *              S_j to rank 0
- *   rank 0:    H ← AdaBoost on S_1 ∪ … ∪ S_p;  each tree to all workers, which score the vote on their rows
+ *   rank 0:    H ← AdaBoost on S_1 ∪ … ∪ S_p;  bundles of trees to all workers, which score the vote on their rows
  */
 export const boostAdasampling = defineRoleSystem({
   ...committeeSystem,
@@ -59,7 +64,7 @@ export const boostAdasampling = defineRoleSystem({
   rung: 'metric',
   evaluates: 'the error of the vote on the rows of all workers',
   bytesPerStep:
-    '(44 + 16(L−1) + 4KL)·(p−1)/p for trees with L leaves and K classes; once before, (16 + m·(4d + 4))·(p−1)/p for samples of m float32 rows, and more if workers pass them on',
+    'about (36 + 16(L−1) + 4KL)·(p−1)/p for trees with L leaves and K classes; once before, (16 + m·(4d + 4))·(p−1)/p for samples of m float32 rows, and more if workers pass them on',
   recovery: { fixedWorkers: 'each worker has chosen a sample of its rows' },
   workloads: ['boosting/twonorm', 'boosting/waveform', 'boosting/covtype'],
   deviations: [
@@ -93,13 +98,19 @@ export const boostAdasampling = defineRoleSystem({
       const predicted = new Int32Array(rows.labels.length)
       const state = (): State => ({ ...committee.state, ...centre?.state, chosen: { shape: [chosen.length], values: chosen } })
       for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
-        const round = centre ? centre.next() : yield* receive(['round', 'end'], parent)
-        for (const { start: to } of children) yield* round.kind === 'round' ? send(to, 'round', round) : send(to, 'end')
-        if (round.kind === 'end') break
-        const [tree] = decodeTrees(round.tree)
-        committee.add([tree], round.alpha)
-        tally.add(classesOf(tree, rows, predicted), round.alpha)
-        goesOn = yield* site.step(yield* site.sumOf(tally.error), state)
+        const count = site.worldSize === 1 ? 1 : Math.min(mostTrees, committee.size + 1, site.maxSteps - committee.size)
+        const bundle = centre ? centre.next(count) : yield* receive('bundle', parent)
+        for (const child of children) yield* send(child.start, 'bundle', bundle)
+        if (bundle.alphas.length === 0) break
+        const errors = new Float64Array(bundle.alphas.length)
+        for (const [at, tree] of decodeTrees(bundle.trees).entries()) {
+          committee.add([tree], bundle.alphas[at])
+          tally.add(classesOf(tree, rows, predicted), bundle.alphas[at])
+          errors[at] = tally.error
+        }
+        yield* site.sum(errors)
+        for (const error of errors.subarray(0, -1)) site.passStep(error)
+        goesOn = yield* site.step(errors.at(-1)!, state)
       }
       if (committee.size === 0) throw noBetterThanGuessing('boost-adasampling')
       const sent = new Int32Array(predicted.length)
@@ -139,7 +150,7 @@ function chooseRows(site: Site<ClassMemory, Options>, rows: ClassRows): Int32Arr
   return best.window
 }
 
-/** AdaBoost on the samples of all workers, one round at a time. */
+/** AdaBoost on the samples of all workers. */
 function boostOn(site: Site<ClassMemory, Options>, samples: readonly RowSample[]) {
   const data = joinSamples(site.data, samples)
   const union = { ...site, data, range: { start: 0, end: data.rows }, memory: site.shared.memory as ClassMemory }
@@ -148,9 +159,14 @@ function boostOn(site: Site<ClassMemory, Options>, samples: readonly RowSample[]
   const rounds = samme(treeLearner(union, rows, site.options.depth), w, site.options.learningRate)
   return {
     state: { weights: { shape: [w.length], values: w } },
-    next() {
-      const { value } = rounds.next()
-      return value ? ({ kind: 'round', alpha: value.alpha, tree: encodeTree(value.hypothesis) } as const) : ({ kind: 'end' } as const)
+    /** The bundle has fewer than `count` trees if boosting has ended. */
+    next(count: number) {
+      const found = upTo(count).flatMap(() => {
+        const { value } = rounds.next()
+        return value ? { alpha: value.alpha, tree: encodeTree(value.hypothesis) } : []
+      })
+      const trees = found.map(({ tree }) => tree)
+      return { alphas: Float64Array.from(found, ({ alpha }) => alpha), trees: concatenate(Uint8Array, trees) }
     },
   }
 }

@@ -111,10 +111,10 @@ describe('boost-adasampling', () => {
     for (const [t, vote] of committeeFrom(central.state).votes.entries()) expect(committeeFrom(run.state).votes[t]).toBeCloseTo(vote, 9)
   })
 
-  it('sends its samples once, and then one tree per round', async () => {
+  it('sends its samples once, and then its six trees in three bundles', async () => {
     const [L, K, p, m, d] = [2, 2, 3, 60, 20]
     const run = await learn('boost-adasampling', gaussians, { systemOptions: { ...systemOptions, sampling: 'uniform' } })
-    expect(bytesOf(run)).toBe((16 + m * (4 * d + 4) + 6 * (44 + 16 * (L - 1) + 4 * K * L)) * (p - 1))
+    expect(bytesOf(run)).toBe((16 + m * (4 * d + 4) + 3 * 12 + 6 * (36 + 16 * (L - 1) + 4 * K * L)) * (p - 1))
   })
 })
 
