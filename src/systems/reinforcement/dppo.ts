@@ -13,6 +13,7 @@ const tallyBytes = 8 * Tally.size
 const tallyIn = ({ buffer, byteOffset }: Uint8Array) => new Float64Array(buffer, byteOffset, Tally.size)
 const gradientIn = ({ buffer, byteOffset, length }: Uint8Array) =>
   new Float32Array(buffer, byteOffset + tallyBytes, (length - tallyBytes) / 4)
+const endsUnroll = ({ bytes }: Experience): boolean => tallyIn(bytes).some((sum) => sum !== 0)
 const question = new Uint8Array(0)
 
 /**
@@ -30,6 +31,7 @@ const question = new Uint8Array(0)
  *            network.update            θ ← Adam(θ, their mean)
  *            workers.answer            send θ to these workers
  *
+ * In the mode `synchronous`, a worker that ends its updates early rests until all have. Otherwise they would act one after another.
  * In the mode `partial`, the chief drops a gradient of older parameters, and sends θ at once.
  * A lost worker is replaced, and only the mode `synchronous` waits for that. New workers and resumed runs start new episodes, with λ = 1.
  */
@@ -94,10 +96,14 @@ export const dppo = defineRoleSystem({
       const workers = new ActorLines(site, network, ranks)
       const needed = { synchronous: ranks.length, partial: Math.max(1, ranks.length - drop), asynchronous: 1 }[mode]
       const { gradients } = memory
+      /** The last message of each resting worker, by rank. */
+      const resting = new Map<number, Experience>()
       while (yield* exam.goesOn(total.steps)) {
         const accepted: Experience[] = []
-        while (accepted.length < needed) {
+        while (accepted.length + resting.size < needed) {
           const message = yield* workers.receive()
+          // A resting worker may have been replaced.
+          resting.delete(message.from)
           if (message.bytes.length === 0) yield* workers.reply(message, new Uint8Array(total.sums.buffer))
           else if (message.version === network.updates || mode === 'asynchronous') accepted.push(message)
           else {
@@ -113,9 +119,15 @@ export const dppo = defineRoleSystem({
           total.add(tallyIn(bytes), exam)
           exam.noteLag(network.updates - version)
         }
-        kernels.scale(1 / needed, gradients)
+        kernels.scale(1 / accepted.length, gradients)
         network.update(optimizer, learningRate, limits)
-        for (const message of accepted) yield* workers.answer(message)
+        for (const message of accepted) {
+          if (mode === 'synchronous' && endsUnroll(message)) resting.set(message.from, message)
+          else yield* workers.answer(message)
+        }
+        if (resting.size < ranks.length) continue
+        for (const message of resting.values()) yield* workers.answer(message)
+        resting.clear()
       }
       yield* workers.dismiss()
       return { state: state() }

@@ -100,6 +100,13 @@ describe('rl-dppo', () => {
     expect(updatesOf(await learn('rl-dppo', 2, { klTarget: 1e9, epochs: 10 }))).toBe(6 * 20)
   })
 
+  it('lets all workers act at the same time, although some end their updates early', slow, async () => {
+    const systemOptions = { environments: 1, stepMs: 1000 }
+    const spec = { environment: 'cart-pole', system: 'rl-dppo', fabric: 'virtual', workers: 5, seed: 1, systemOptions } as const
+    const { summary } = await train({ ...spec, until: { steps: 2000 } })
+    expect(summary.trainSeconds / (summary.steps / 4)).toBeLessThan(1.2)
+  })
+
   it('waits for a slow worker only in the mode synchronous', slow, async () => {
     const faults = [{ rank: 3, kind: 'slow', afterOperations: 0, factor: 100 }] as const
     const seconds = async (mode: string) => (await learn('rl-dppo', 4, { mode, stepMs: 1 }, { faults })).metrics.at(-1)?.time as number
