@@ -88,19 +88,18 @@ function weigh(apartFrom: usize, k: usize, m: f64, weight: f64, counts: usize, l
   for (let c: usize = 0; c < k; c++) {
     const apart = load<f64>(apartFrom + (c << 3))
     const ratio = apart == least ? 1 : least / apart
-    sum += m == 2 ? ratio : Math.pow(ratio, power)
+    const degree = m == 2 ? ratio : Math.pow(ratio, power)
+    sum += degree
+    // This equals degree^m, without a second power.
+    store<f64>(apartFrom + (c << 3), degree * ratio)
   }
+  const scale = weight / (m == 2 ? sum * sum : Math.pow(sum, m))
   for (let c: usize = 0; c < k; c++) {
-    const apart = load<f64>(apartFrom + (c << 3))
-    const ratio = apart == least ? 1 : least / apart
-    const share = (m == 2 ? ratio : Math.pow(ratio, power)) / sum
-    const factor = weight == 0 ? 0 : weight * (m == 2 ? share * share : Math.pow(share, m))
+    const factor = weight == 0 ? 0 : scale * load<f64>(apartFrom + (c << 3))
     store<f64>(apartFrom + (c << 3), factor)
-    if (factor == 0) continue
-    total += factor * apart
     store<f64>(counts + (c << 3), load<f64>(counts + (c << 3)) + factor)
   }
-  return total
+  return weight == 0 ? total : total + scale * sum * least
 }
 
 // Adds rows to sums [k, d] and counts [k], and writes their nearest centres to labels. weights may be 0. scratch: [4, k]. Returns Σ u^m·|x
