@@ -1,5 +1,6 @@
 import { layOutMeans, PeerMeans } from './parts/peer-means.ts'
 import { overlay } from '../../engine/program/overlay.ts'
+import { rankTree } from '../../engine/roles/rank-tree.ts'
 import type { Task } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -132,7 +133,7 @@ export const kmUsp2p = defineRoleSystem({
       }
 
       yield* rank === 0 ? lead() : answer()
-      const children = [2 * rank + 1, 2 * rank + 2].filter((child) => child < worldSize)
+      const children = rankTree(site, 2).children.map(({ start }) => start)
       for (const child of children) yield* send(child, 'end', { centres: means.centres })
       for (const child of children) yield* receive('received', child)
       return means.result()

@@ -51,14 +51,16 @@ export function openBatches(memory: BatchMemory, start: Start): Batches {
   const k = centers.length / d
   const hasOrigin = start.origin.some((value) => value !== 0)
 
-  /** The kernel copies random rows faster, because their cache misses overlap. */
+  /** The kernel copies random rows faster, because their cache misses overlap. It also converts bytes faster. */
   function blockOf(data: BatchRows, numbers: RowNumbers): F32 {
     const { features, scale } = data
-    const isPlain = !hasOrigin && scale === 1 && features instanceof Float32Array && features.buffer === scratch.buffer
-    if (!(isPlain && numbers instanceof Int32Array)) return nearRows(data, numbers, start.origin, memory.block)
-    memory.numbers.set(numbers)
-    kernels.gather(features, memory.numbers.subarray(0, numbers.length), d, memory.block, 1, 0)
-    return memory.block.subarray(0, numbers.length * d)
+    const isPlain = features instanceof Uint8Array || (features instanceof Float32Array && scale === 1)
+    if (!isPlain || hasOrigin || features.buffer !== scratch.buffer) return nearRows(data, numbers, start.origin, memory.block)
+    const rows = memory.numbers.subarray(0, countOf(numbers))
+    const rowAt = numberAt(numbers)
+    for (let i = 0; i < rows.length; i++) rows[i] = rowAt(i)
+    kernels.gather(features, rows, d, memory.block, scale, 0)
+    return memory.block.subarray(0, rows.length * d)
   }
 
   return {

@@ -38,6 +38,7 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
   }
   let distances = new Float64Array(count).fill(Number.POSITIVE_INFINITY)
   for (let c = 0; c < k; c++) {
+    const centre = centres.subarray(c * d, (c + 1) * d)
     const trials = seeding === 'greedy' && c > 0 ? greedyTrials(k) : 1
     let best: { chosen: number; sum: number; nearer: typeof distances } | undefined
     for (let trial = 0; trial < trials; trial++) {
@@ -46,10 +47,7 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
       const nearer = new Float64Array(count)
       let sum = 0
       for (let n = 0; n < count; n++) {
-        const at = rowOf(n)
-        let squared = 0
-        for (let j = 0; j < d; j++) squared += (data.features[at + j] * data.scale - centres[c * d + j]) ** 2
-        nearer[n] = Math.min(distances[n], squared)
+        nearer[n] = Math.min(distances[n], squaredDistance(data, rowOf(n), centre))
         sum += nearer[n] * (weights?.[n] ?? 1)
       }
       if (best === undefined || sum < best.sum) best = { chosen, sum, nearer }
@@ -58,6 +56,16 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
     distances = best!.nearer
   }
   return centres
+}
+
+/** @param at - The position of a row's first value */
+function squaredDistance({ features, scale }: SeedRows['data'], at: number, centre: F32 | F64): number {
+  let sum = 0
+  for (let j = 0; j < centre.length; j++) {
+    const apart = features[at + j] * scale - centre[j]
+    sum += apart * apart
+  }
+  return sum
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Chooses initial centres from the rows of all workers. They do not depend on the number of workers. */
-import type { F32, F64 } from '../../../base/memory/dtype.ts'
+import { arrayConstructor, dtypeOf, type F32, type F64, type NumericArray } from '../../../base/memory/dtype.ts'
 import { rng } from '../../../base/rng.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
@@ -44,17 +44,16 @@ function* sampleFor(site: StartingSite, k: number): Task<Sample> {
   return weights.every((weight) => weight === weights[0]) ? all : { ...all, weights }
 }
 
-/** Copies one of this worker's rows. @param limit - See {@link placeOf} */
-function readRow({ data, width: d }: StartingSite, row: number, into: F64, limit?: number): void {
+/** Copies one of this worker's rows, without its scale. @param limit - See {@link placeOf} */
+function readRow({ data, width: d }: StartingSite, row: number, into: NumericArray, limit?: number): void {
   if (data.sparse) {
     const { starts, columns, values } = data.sparse
     into.fill(0)
-    for (let at = starts[row]; at < starts[row + 1]; at++) into[columns[at]] = values[at] * data.scale
+    for (let at = starts[row]; at < starts[row + 1]; at++) into[columns[at]] = values[at]
     return
   }
   const from = placeOf(data, row, row + 1, limit) * d
-  const { features } = visibleRows(data)
-  for (let j = 0; j < d; j++) into[j] = features[from + j] * data.scale
+  into.set(visibleRows(data).features.subarray(from, from + d))
 }
 
 /** Takes the centres from `initialCenters`, or runs k-means++ on a sample from all workers. */
@@ -66,14 +65,15 @@ export function* startingCentres(site: StartingSite, k: number, seeding?: Seedin
 export function* startsFor(site: StartingSite, ks: readonly number[], seeding?: Seeding): Task<Start[]> {
   const { data, width: d } = site
   const { count, places, rows, weights } = yield* sampleFor(site, Math.max(...ks))
-  const sample = new Float64Array(count * d)
+  const { scale } = data
+  const sample = new (arrayConstructor(dtypeOf(data.sparse?.values ?? visibleRows(data).features)))(count * d)
   for (const [i, row] of rows.entries()) readRow(site, row, sample.subarray(places[i] * d, (places[i] + 1) * d))
   yield* gatherRows(site, sample, places, (place) => place * d)
   const origin = new Float64Array(d)
-  setOrigin({ features: sample, scale: 1 }, d, { start: 0, end: count }, origin)
+  setOrigin({ features: sample, scale }, d, { start: 0, end: count }, origin)
   const given = site.input.initialCenters
   if (given) return [{ origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }]
-  const features = nearRows({ features: sample, scale: 1 }, { start: 0, end: count }, origin, new Float32Array(count * d))
+  const features = nearRows({ features: sample, scale }, { start: 0, end: count }, origin, new Float32Array(count * d))
   const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d, weights }
   const starts: Start[] = []
   for (const k of ks) {
@@ -92,7 +92,7 @@ function* separateCentres(site: StartingSite, centres: F32, origin: F64): Task {
   const point = new Float64Array(d)
   const isNew = (row: number): boolean => {
     readRow(site, row, point, range.end)
-    for (let j = 0; j < d; j++) point[j] = Math.fround(point[j] - origin[j])
+    for (let j = 0; j < d; j++) point[j] = Math.fround(point[j] * data.scale - origin[j])
     return data.weight?.[row] !== 0 && indexOf(point) < 0
   }
   let row = range.start
