@@ -13,7 +13,7 @@ import { layoutParameters, type ParameterLayout, type ParameterRange } from '../
 import { instructionsOf, type Program } from '../program/program.ts'
 import { distinctRanks } from '../program/representatives.ts'
 
-/** The size of one all-reduce during assembly: 4 MiB. */
+/** The size of one sum during assembly: 4 MiB. */
 const wordsAtOnce = 2 ** 20
 
 /** One parameter, or a part of it, on one rank. */
@@ -219,7 +219,7 @@ export class ParameterShard {
     yield* sumBits(whole.subarray(0, end), comm)
   }
 
-  /** Assembles tensors without gaps, and visits `room` whenever it is full. @param room - Scratch that can hold any one parameter */
+  /** Assembles tensors on rank 0 without gaps, and visits `room` whenever it is full. @param room - Scratch for any one parameter */
   *assembleInTurn(
     tensors: readonly { readonly range: ParameterRange; readonly own: F32 }[],
     room: F32,
@@ -232,19 +232,20 @@ export class ParameterShard {
       end += range.length
       const next = tensors[index + 1]
       if (next && end + next.range.length <= room.length) continue
-      yield* sumBits(room.subarray(0, end), comm)
+      yield* sumBits(room.subarray(0, end), comm, 0)
       visit(room.subarray(0, end))
       end = 0
     }
   }
 }
 
-/** Floating-point addition turns −0 into 0, so this sums the bit patterns as int32. */
-function* sumBits({ buffer, byteOffset, length }: F32, comm: Communicator): RankTask {
+/** Floating-point addition turns −0 into 0, so this sums the bit patterns as int32. @param root - The only rank that needs the sum */
+function* sumBits({ buffer, byteOffset, length }: F32, comm: Communicator, root?: number): RankTask {
   const words = new Int32Array(buffer, byteOffset, length)
-  // An all-reduce may need scratch memory of the same size, so this sums in chunks.
+  const sum = root === undefined ? ({ kind: 'allReduce' } as const) : ({ kind: 'reduce', root } as const)
+  // A sum may need scratch memory of the same size, so this sums in chunks.
   for (let at = 0; at < length; at += wordsAtOnce)
-    yield comm.start({ kind: 'allReduce', data: words.subarray(at, at + wordsAtOnce), op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' })
+    yield comm.start({ ...sum, data: words.subarray(at, at + wordsAtOnce), op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' })
 }
 
 function layoutOf(ownParts: readonly Part[], whole: ParameterLayout): ParameterLayout {
