@@ -61,7 +61,7 @@ export const addPlan: AddCommand = (program, context) => {
     .action((flags: PlanFlags) => showPlan(settingsOf(flags, planOptions), flags, context))
 }
 
-async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags, { output }: CommandContext): Promise<void> {
+async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags, { output, interrupts }: CommandContext): Promise<void> {
   if (given.workload === undefined)
     throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist (tutti workloads lists them)')
   const hostFlags = plannedHosts.filter((name) => given[name] !== undefined).map((name) => (name === 'kit' ? '--no-kit' : flagOf(name)))
@@ -96,7 +96,8 @@ async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags
     output.result(result, () => formatLayers(layers, workload.id, planCommand, command))
     return
   }
-  const found = await showMeasuring(output, (onProgress) => plan(spec, { onProgress }))
+  using stop = interrupts()
+  const found = await showMeasuring(output, (onProgress) => plan(spec, { onProgress, signal: stop.listen().signal }))
   const chosen = choiceOf(found)
   const command = chosen && commandFor(chosen.system, found.hosts ? { ...settings, workers: found.workers } : settings)
   output.result({ workload: workload.id, ...settings, command, reason: chosen?.reason, ...found }, () =>
