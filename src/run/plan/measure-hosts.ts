@@ -73,7 +73,7 @@ export async function measureHosts(
     const finishers = findings.filter(({ rank }) => results[rank]![turn])
     if (finishers.length === 0) break
     for (const [at, piece] of pieces.entries()) {
-      const samples = median(finishers.map(({ rank, seconds }) => results[rank]![turn]![at]! / seconds.sample))
+      const samples = median(finishers.map(({ rank }) => results[rank]![turn]![at]!))
       timed.set(piece, samples * timed.get(job.sample)!)
     }
   }
@@ -94,8 +94,7 @@ function clusterOf(findings: readonly Findings[], { layout, sample }: ProbeJob, 
       slowness: fast.includes(times[at]!) ? 1 : times[at]! / mean(fast),
     }
   })
-  const perElement = (pass: 'update' | 'add'): number =>
-    (mean(fast) * median(findings.map(({ seconds }) => seconds[pass] / seconds.sample))) / layout.length
+  const perElement = (pass: 'update' | 'add'): number => (mean(fast) * median(findings.map(({ passes }) => passes[pass]))) / layout.length
   const secondsPerElement = { update: perElement('update'), add: perElement('add') }
   return { ...pick(findings[0]!, 'curves', 'overlap'), hosts, secondsPerElement, timed: new Map([[sample, mean(fast)]]) }
 }

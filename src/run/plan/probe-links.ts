@@ -9,6 +9,9 @@ import type { Curve, Curves } from './exchange-times.ts'
 /** The lengths of the timed arrays. The protocol of MPI changes at 512 KiB, so there is one on each side. */
 const lengths = [1, 2 ** 11, 2 ** 14, 120_000, 2 ** 18, 2 ** 20]
 
+/** A wait for a core hardly changes a longer time. */
+const longSeconds = 0.04
+
 export const atOnce = { waitsAtOnce: true } as const
 
 /** @param data - Zeros, at least as many as the longest length. `spare` has the same size. */
@@ -31,22 +34,31 @@ export function* probeLinks(comm: Communicator, data: F32, spare: F32): RankTask
     yield comm.start({ kind: 'send', data: data.subarray(0, length), to: ring[(at + 1) % ring.length]!, tag: 1 })
     yield received
   }
-  return {
-    allReduce: yield* curveOf(comm, allReduce),
-    allGather: yield* curveOf(comm, allGather),
-    reduceScatter: yield* curveOf(comm, reduceScatter),
-    send: yield* curveOf(comm, at < 0 ? undefined : send),
+  function* curves(before?: Curves): RankTask<Curves> {
+    return {
+      allReduce: yield* curveOf(comm, allReduce, before?.allReduce),
+      allGather: yield* curveOf(comm, allGather, before?.allGather),
+      reduceScatter: yield* curveOf(comm, reduceScatter, before?.reduceScatter),
+      send: yield* curveOf(comm, at < 0 ? undefined : send, before?.send),
+    }
   }
+  // A compiler thread may take the core for a while. That would make one kind of exchange seem slower than the others.
+  return yield* curves(yield* curves())
 }
 
-/** The curve ends as soon as the bandwidth decides the time, so that slow links are measured quickly, too. */
-function* curveOf(comm: Communicator, exchange: ((length: number) => RankTask) | undefined): RankTask<Curve> {
+/**
+ * The curve ends as soon as the bandwidth decides the time, so that slow links are measured quickly, too.
+ * @param before - An earlier measurement. Its short times are measured again, and the lower one counts.
+ */
+function* curveOf(comm: Communicator, exchange: ((length: number) => RankTask) | undefined, before: Curve = []): RankTask<Curve> {
   const curve: Curve[number][] = []
   for (const length of new Set(lengths.map((each) => comm.size * Math.max(1, Math.floor(each / comm.size))))) {
-    const seconds = yield* commonSeconds(comm, exchange && (() => exchange(length)))
+    let seconds = before[curve.length]?.seconds ?? Number.POSITIVE_INFINITY
+    if (curve.length >= before.length || seconds < longSeconds)
+      seconds = Math.min(seconds, yield* commonSeconds(comm, exchange && (() => exchange(length))))
     curve.push({ bytes: 4 * length, seconds })
     const latencies = seconds / curve[0]!.seconds
-    if ((seconds > 0.04 && latencies > 10) || (seconds > 0.5 && latencies > 2)) break
+    if ((seconds > longSeconds && latencies > 10) || (seconds > 0.5 && latencies > 2)) break
   }
   return curve
 }

@@ -32,8 +32,8 @@ export interface Findings extends MachineMemory {
   readonly host: number
   /** The memory of its process before the measurements. */
   readonly idleBytes: number
-  /** The times of the sample, and of passes over the layout, without waits for a core. */
-  readonly seconds: Readonly<Record<'sample' | 'update' | 'add', number>>
+  /** The times of passes over the layout, as multiples of that of the sample. */
+  readonly passes: Readonly<Record<'update' | 'add', number>>
   /** The time of the sample while all workers compute. It includes the delays by quotas and by other programs. */
   readonly sustainedSeconds: number
   readonly curves: Curves
@@ -50,7 +50,7 @@ type Work = () => Promise<void> | void
 /** `window` is two periods of a CPU quota. */
 const budgetMs = { pass: 30, turn: 120, allTurns: 4000, window: 200 } as const
 
-/** The result has the seconds of as many turns as the budget allows. */
+/** The result has as many turns as the budget allows. Its times are multiples of that of the sample. */
 export const rankModule: RankModule<ProbeJob, number[][]> = {
   prepare: async (job) => ({ sharedBytes: 0, bytesPerRank: countBytes((allocate) => arraysFor(job, allocate)), service: true }),
   *serve(rank) {
@@ -60,7 +60,9 @@ export const rankModule: RankModule<ProbeJob, number[][]> = {
   *run(rank) {
     // As in training, this ends the check of each collective, which costs a round trip.
     yield rank.comm.agree('probe')
-    const turns = (yield rank.ask(yield* findingsOf(rank))) as Turns
+    const memory = { ...machineMemory(), idleBytes: process.memoryUsage.rss() }
+    const sample = (yield openPiece(rank.job.sample, rank.job, 1)) as OpenPiece
+    const turns = (yield rank.ask(yield* findingsOf(rank, memory, sample.run))) as Turns
     const deadline = performance.now() + budgetMs.allTurns
     const times: number[][] = []
     for (const pieces of turns) {
@@ -68,9 +70,10 @@ export const rankModule: RankModule<ProbeJob, number[][]> = {
       for (const piece of pieces)
         if (performance.now() < deadline) open.push((yield openPiece(piece, rank.job, pieces.length)) as OpenPiece)
       const runs = open.map(({ run }) => run)
-      if (open.length === pieces.length) times.push(yield* ownSeconds(runs, budgetMs.turn))
+      if (open.length === pieces.length) times.push(yield* inSamples(runs, sample.run, budgetMs.turn))
       for (const { close } of open) yield close()
     }
+    yield sample.close()
     return times
   },
 }
@@ -81,34 +84,42 @@ function arraysFor({ layout, optimizer }: ProbeJob, allocate: Allocate) {
   return { parameters: flat('parameters'), gradients: flat('gradients'), slots, queue: overlapWords(allocate) }
 }
 
-function* findingsOf(rank: Rank): RankTask<Findings> {
+function* findingsOf(rank: Rank, memory: MachineMemory & Pick<Findings, 'idleBytes'>, run: OpenPiece['run']): RankTask<Findings> {
   const { comm, job } = rank
   const { layout, optimizer } = job
-  const memory = { ...machineMemory(), idleBytes: process.memoryUsage.rss() }
   const { parameters, gradients, slots, queue } = arraysFor(job, (...of) => rank.allocate(...of))
+  // The service thread needs the core until it has started.
+  const beside = new OverlapQueue(rank, queue)
+  beside.post(1)
+  yield beside.join()
   const curves = yield* probeLinks(comm, gradients, parameters)
 
   const kernels = kernelsOnThreads(rank.segment, job.intraOpThreads)
-  const { run, close } = (yield openPiece(job.sample, job, 1)) as OpenPiece
   const passes = [
     () => applyRule(kernels, optimizer, layout, parameters, gradients, slots, 0, 1, 0, layout.length),
     () => kernels.axpy(0, parameters, gradients),
   ]
-  const [update = 0, add = 0] = yield* ownSeconds(passes, budgetMs.pass)
+  const [update = 0, add = 0] = yield* inSamples(passes, run, budgetMs.pass)
   yield comm.start({ kind: 'barrier' }, atOnce)
   const sustainedSeconds = median([yield* meanSeconds(run), yield* meanSeconds(run), yield* meanSeconds(run)])
-  const [sample = 0] = yield* ownSeconds([run], budgetMs.turn)
 
-  const beside = new OverlapQueue(rank, queue)
   const overlap = yield* probeOverlap(rank, beside, curves.allReduce, { run, seconds: sustainedSeconds })
   beside.close()
-  yield close()
   const place = { rank: rank.rank, hostname: rank.host, host: comm.hostOf[rank.rank]! }
-  return { ...place, ...memory, seconds: { sample, update, add }, sustainedSeconds, curves, overlap }
+  return { ...place, ...memory, passes: { update, add }, sustainedSeconds, curves, overlap }
 }
 
-/** The median time of each work, without the time in which the thread waited for a core. The first run only warms up. */
-function* ownSeconds(works: readonly Work[], forMs: number): RankTask<number[]> {
+/**
+ * The median time of each work, as a multiple of that of the sample. A shared core changes its speed within seconds, so each round times
+ * the sample again. It runs twice, because the works have evicted it from the cache.
+ */
+function* inSamples(works: readonly Work[], sample: Work, forMs: number): RankTask<number[]> {
+  const [, ofSample, ...times] = yield* ownSeconds([sample, sample, ...works], forMs)
+  return times.map((each) => median(each.map((seconds, round) => seconds / ofSample![round]!)))
+}
+
+/** The times of each work, without the time in which the thread waited for a core. The first round only warms up. */
+function* ownSeconds(works: readonly Work[], forMs: number): RankTask<number[][]> {
   const times = works.map((): number[] => [])
   const end = performance.now() + forMs
   for (let n = 0; n < 4 || (n < 200 && performance.now() < end); n++) {
@@ -121,7 +132,7 @@ function* ownSeconds(works: readonly Work[], forMs: number): RankTask<number[]> 
       if (n > 0) times[k]!.push(waited < took ? took - waited : took)
     }
   }
-  return times.map((each) => median(each))
+  return times
 }
 
 function* meanSeconds(run: OpenPiece['run']): RankTask<number> {
