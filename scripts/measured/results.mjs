@@ -32,6 +32,7 @@ function allOf(benchmark) {
 export const results = {
   accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
   allreduce: read('allreduce', 'epyc-avx512'),
+  auto: read('plan', 'auto-skylake'),
   autofit: read('autofit', 'epyc-avx512'),
   autofitMixed: read('autofit', 'mixed-epyc-avx2'),
   boosting: read('boosting', 'epyc-avx2'),

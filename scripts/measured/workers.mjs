@@ -65,6 +65,12 @@ export function secondWorker() {
   ]
 }
 
+export function autoOnHosts() {
+  const rows = select(results.auto, /: auto takes/)
+  const seconds = (row) => number(only(results.auto, new RegExp(`^${row.case.split(':')[0]}: choosing`)).ours)
+  return [sourceOf(rows).caption, comparison(rows, { ours: 'Choice', more: { 'Choosing, s': seconds } })]
+}
+
 export function mpiLosses() {
   const [queued, exchanging, waiting] = [/without a core/, /exchanging/, /waiting/].map((pattern) => {
     const shares = select(results.scalingOnMpi, pattern).map((row) => row.ours / 100)
