@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { powerBytes, productKernels } from '../../../base/kernels/products.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { rng } from '../../../base/rng.ts'
+import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { addPowers, layOutPower } from './native-power.ts'
 
 it.each([
@@ -18,7 +19,7 @@ it.each([
   }
   const features = filled(rows * d, () => far + random.normal(), dtype)
   const weight = isWeighted ? filled(rows, () => random.integer(3)) : undefined
-  const data = { features, targets: new Int32Array(0), rows, width: d, scale, shift: 0, ...(weight && { weight }) }
+  const data = { features, rows, width: d, scale, weight } as PlacedRows
   const origin = filled(d, () => far * scale)
   const factors = { weights: filled(d * wide, random.normal), offsets: filled(wide, random.normal) }
   const [found, expected] = [filled(d * wide, () => 1), filled(d * wide, () => 1)]
