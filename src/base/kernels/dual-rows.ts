@@ -2,8 +2,8 @@
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { addressesOf } from './kernel-memory.ts'
-import { type DesignRows, rowArguments, rowType } from './linear.ts'
 import { exportsFor } from './load.ts'
+import { visitArguments, type VisitedRows, visitType } from './stored-rows.ts'
 
 /**
  * The state of a row has four numbers: its multiplier, the step for a slope of 1 (0 until it is needed), the loss's diagonal term, and the
@@ -42,16 +42,16 @@ export function dualKernels(segment: Segment) {
      * Visits the first `count` rows of `order` once each, in random order. @returns how many remain; the rows that were set aside follow them
      */
     sweep(
-      rows: DesignRows,
+      rows: VisitedRows,
       { kept, weights, share, order, largest }: DualMachine,
       count: number,
       { most, least, seed }: DualSweep,
     ): number {
       requireRoom('sweep', 'order', order, count)
       requireRoom('sweep', 'weights', weights, rows.width + 1)
-      const kernel = wasm[`sweepDual${rowType(rows)}`]
+      const kernel = wasm[`sweepDual${visitType(rows)}`]
       return kernel(
-        ...rowArguments(rows),
+        ...visitArguments(rows),
         order.byteOffset,
         count,
         ...addressesOf(kept, weights),

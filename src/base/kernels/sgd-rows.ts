@@ -2,8 +2,8 @@
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { addressesOf } from './kernel-memory.ts'
-import { type DesignRows, rowArguments, rowType } from './linear.ts'
 import { exportsFor } from './load.ts'
+import { visitArguments, type VisitedRows, visitType } from './stored-rows.ts'
 
 /** The classification losses, then the regression losses. */
 export const sgdLosses = [
@@ -55,7 +55,7 @@ export function sgdKernels(segment: Segment) {
      * @returns the sum of the losses, each measured before the step of its row
      */
     visit(
-      rows: DesignRows,
+      rows: VisitedRows,
       order: Int32Array,
       targets: Float64Array,
       weights: Float64Array | undefined,
@@ -65,9 +65,9 @@ export function sgdKernels(segment: Segment) {
     ): number {
       requireRoom('visit', 'settings', settings, settingWords)
       requireRoom('visit', 'weights', of.weights, 3 * rows.width)
-      const kernel = wasm[`visitRows${rowType(rows)}`]
+      const kernel = wasm[`visitRows${visitType(rows)}`]
       const output = addressesOf(settings, of.state, of.weights)
-      return kernel(...rowArguments(rows), order.byteOffset, order.length, ...addressesOf(targets, weights), positive, ...output)
+      return kernel(...visitArguments(rows), order.byteOffset, order.length, ...addressesOf(targets, weights), positive, ...output)
     },
   }
 }

@@ -1,5 +1,6 @@
 import { type DualMachine, dualKernels } from '../../base/kernels/dual-rows.ts'
-import { copyFloats, rowsInPlace } from '../shared/float-rows.ts'
+import { convertedRows } from '../../base/kernels/stored-rows.ts'
+import { rowsInPlace } from '../shared/float-rows.ts'
 import { countedRows, dualObjective, joinMachines, layOutDual, openMachines, savedMachines } from './parts/dual-machines.ts'
 import { DataError } from '../../base/errors.ts'
 import { Segment } from '../../base/memory/segment.ts'
@@ -84,11 +85,8 @@ export const linDual = defineRoleSystem({
       const site = { ...given, memory: ofClasses! }
       warnOfIdleWorkers('lin-dual', site, 'use lin-newton-cg for speed, or set the system option parallel=rows to divide the memory')
       const { data, blocks, seed, memory, options } = site
-      const { copied } = memory
-      const kernels = dualKernels(Segment.of(copied) as Segment)
-      const inPlace = rowsInPlace(data)
-      if (!inPlace) copyFloats(data.features, data.scale, data.shift, copied)
-      const rows = inPlace ?? { values: copied, width: data.width }
+      const kernels = dualKernels(Segment.of(memory.weights) as Segment)
+      const rows = rowsInPlace(data) ?? convertedRows(data, memory.conversion)
       const counted = countedRows(site)
 
       /** Takes one step. @returns whether the SVM has converged */

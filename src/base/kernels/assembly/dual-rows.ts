@@ -2,6 +2,7 @@
 // (over-relaxation).
 import { drawBelow, seedDraws } from './draw'
 import { addDense, addSparse, dotDense, dotSparse, startOf } from './linear'
+import { convertedRow } from './stored-rows'
 
 /**
  * The float64 state of a row: multiplier, step for a slope of 1 (0 until the first visit), the loss's diagonal term, and bound (negative
@@ -17,8 +18,8 @@ const beyond: f64 = 0.6
 
 @inline
 function sweep<T>(
-  starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, kept: usize, w: usize, share: f64, most: f64, least: f64,
-  largest: usize,
+  starts: usize, columns: usize, values: usize, d: usize, conversion: usize, order: usize, count: usize, kept: usize, w: usize, share: f64,
+  most: f64, least: f64, largest: usize,
 ): usize {
   const intercept = w + (d << 3)
   let found: f64 = 0
@@ -31,7 +32,7 @@ function sweep<T>(
 
     const first = starts == 0 ? row * d : startOf(starts, row)
     const entries = starts == 0 ? d : startOf(starts, row + 1) - first
-    const x = values + first * sizeof<T>()
+    const x = conversion == 0 ? values + first * sizeof<T>() : convertedRow(values, first, d, conversion)
     const named = columns + (first << 2)
     const own = kept + (row << 5)
     const multiplier = load<f64>(own, MULTIPLIER)
@@ -80,16 +81,16 @@ function sweep<T>(
  * `order`. Slopes up to `least` cause no update. Writes the largest slope to `largest`, and returns the number of remaining rows.
  */
 export function sweepDualFloat32(
-  starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, kept: usize, w: usize, share: f64, most: f64, least: f64,
-  largest: usize, seed: u32,
+  starts: usize, columns: usize, values: usize, d: usize, conversion: usize, order: usize, count: usize, kept: usize, w: usize, share: f64,
+  most: f64, least: f64, largest: usize, seed: u32,
 ): usize {
   seedDraws(seed, 0)
-  return sweep<f32>(starts, columns, values, d, order, count, kept, w, share, most, least, largest)
+  return sweep<f32>(starts, columns, values, d, conversion, order, count, kept, w, share, most, least, largest)
 }
 export function sweepDualFloat64(
-  starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, kept: usize, w: usize, share: f64, most: f64, least: f64,
-  largest: usize, seed: u32,
+  starts: usize, columns: usize, values: usize, d: usize, conversion: usize, order: usize, count: usize, kept: usize, w: usize, share: f64,
+  most: f64, least: f64, largest: usize, seed: u32,
 ): usize {
   seedDraws(seed, 0)
-  return sweep<f64>(starts, columns, values, d, order, count, kept, w, share, most, least, largest)
+  return sweep<f64>(starts, columns, values, d, conversion, order, count, kept, w, share, most, least, largest)
 }

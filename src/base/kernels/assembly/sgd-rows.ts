@@ -1,5 +1,7 @@
 // Stochastic gradient descent for linear models, row by row. The weights are `scale` times the stored values, so that decay takes one
 // multiplication.
+import { addDense, addSparse, dotDense, dotSparse } from './linear'
+import { convertedRow } from './stored-rows'
 
 /** Byte offsets of the settings, which are float64. */
 const LOSS: usize = 0
@@ -82,10 +84,18 @@ function columnOf(columns: usize, entry: usize): usize {
   return (columns == 0 ? entry : (load<u32>(columns + (entry << 2)) as usize)) << 3
 }
 
+/** into += factor·x */
+@inline
+function addRow<T>(columns: usize, x: usize, entries: usize, factor: f64, into: usize): void {
+  if (factor == 0) return
+  if (columns == 0) addDense<T>(x, entries, factor, into)
+  else addSparse<T>(columns, x, entries, factor, into)
+}
+
 @inline
 function visitRows<T>(
-  starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, targets: usize, weights: usize, positive: f64,
-  settings: usize, state: usize, w: usize,
+  starts: usize, columns: usize, values: usize, d: usize, conversion: usize, order: usize, count: usize, targets: usize, weights: usize,
+  positive: f64, settings: usize, state: usize, w: usize,
 ): f64 {
   const kind = load<f64>(settings, LOSS) as i32
   const epsilon = load<f64>(settings, EPSILON)
@@ -100,15 +110,13 @@ function visitRows<T>(
     const row = load<u32>(order + (i << 2)) as usize
     const first = starts == 0 ? row * d : (load<u32>(starts + (row << 2)) as usize)
     const entries = starts == 0 ? d : (load<u32>(starts + (row << 2), 4) as usize) - first
-    const x = values + first * sizeof<T>()
+    const x = conversion == 0 ? values + first * sizeof<T>() : convertedRow(values, first, d, conversion)
     const named: usize = starts == 0 ? 0 : columns + (first << 2)
     const target = load<f64>(targets + (row << 3))
     const y = positive == positive ? (target == positive ? 1.0 : -1.0) : target
     let scale = load<f64>(state, SCALE)
     const step = load<f64>(state, STEP)
-    let p: f64 = 0
-    for (let e: usize = 0; e < entries; e++) p += (load<T>(x + e * sizeof<T>()) as f64) * load<f64>(w + columnOf(named, e))
-    p = p * scale + load<f64>(state, INTERCEPT)
+    const p = (named == 0 ? dotDense<T>(x, w, d) : dotSparse<T>(named, x, entries, w)) * scale + load<f64>(state, INTERCEPT)
     let rate = load<f64>(state, RATE)
     if (schedule == 1) rate = 1 / (alpha * (load<f64>(settings, FIRST) + step - 1))
     else if (schedule == 2) rate = load<f64>(settings, FIRST) / Math.pow(step, load<f64>(settings, POWER))
@@ -123,20 +131,13 @@ function visitRows<T>(
         scale = 1
       }
     }
-    if (change != 0)
-      for (let e: usize = 0; e < entries; e++) {
-        const at = w + columnOf(named, e)
-        store<f64>(at, load<f64>(at) + (change / scale) * (load<T>(x + e * sizeof<T>()) as f64))
-      }
+    addRow<T>(named, x, entries, change / scale, w)
     if (load<f64>(settings, HAS_INTERCEPT) != 0) store<f64>(state, load<f64>(state, INTERCEPT) + change, INTERCEPT)
     if (from > 0 && from <= step) {
       // Bottou: the average is a sum of two vectors, so a row changes only its own columns.
       const so = step - from + 1
       const a = load<f64>(state, AVERAGE_A)
-      for (let e: usize = 0; e < entries; e++) {
-        const at = averages + columnOf(named, e)
-        store<f64>(at, load<f64>(at) - a * (change / scale) * (load<T>(x + e * sizeof<T>()) as f64))
-      }
+      addRow<T>(named, x, entries, -a * (change / scale), averages)
       const b = so > 1 ? load<f64>(state, AVERAGE_B) / (1 - 1 / so) : load<f64>(state, AVERAGE_B)
       store<f64>(state, b, AVERAGE_B)
       store<f64>(state, a + (b * scale) / so, AVERAGE_A)
@@ -165,14 +166,14 @@ function visitRows<T>(
 
 /** Visits `count` rows in the given `order`. Returns the sum of their losses, each measured before its step. */
 export function visitRowsFloat32(
-  starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, targets: usize, weights: usize, positive: f64,
-  settings: usize, state: usize, w: usize,
+  starts: usize, columns: usize, values: usize, d: usize, conversion: usize, order: usize, count: usize, targets: usize, weights: usize,
+  positive: f64, settings: usize, state: usize, w: usize,
 ): f64 {
-  return visitRows<f32>(starts, columns, values, d, order, count, targets, weights, positive, settings, state, w)
+  return visitRows<f32>(starts, columns, values, d, conversion, order, count, targets, weights, positive, settings, state, w)
 }
 export function visitRowsFloat64(
-  starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, targets: usize, weights: usize, positive: f64,
-  settings: usize, state: usize, w: usize,
+  starts: usize, columns: usize, values: usize, d: usize, conversion: usize, order: usize, count: usize, targets: usize, weights: usize,
+  positive: f64, settings: usize, state: usize, w: usize,
 ): f64 {
-  return visitRows<f64>(starts, columns, values, d, order, count, targets, weights, positive, settings, state, w)
+  return visitRows<f64>(starts, columns, values, d, conversion, order, count, targets, weights, positive, settings, state, w)
 }

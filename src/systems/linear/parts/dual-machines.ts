@@ -1,5 +1,6 @@
 import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import { type DualMachine, dualWords } from '../../../base/kernels/dual-rows.ts'
+import { conversionWords } from '../../../base/kernels/stored-rows.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
@@ -32,8 +33,7 @@ export function layOutDual(shape: RoleShape, allocate: Allocate) {
     counted: allocate('int32', n, 'rows that count'),
     order: allocate('int32', n, 'order of rows'),
     largest: allocate('float64', 1, 'largest slope'),
-    /** A copy of rows that the kernel cannot read in place. */
-    copied: allocate('float64', isSparse ? 0 : n * d, 'rows as numbers'),
+    conversion: allocate('float64', isSparse ? 0 : conversionWords(d), 'converted row'),
   }
 }
 

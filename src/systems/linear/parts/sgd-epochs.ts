@@ -1,12 +1,13 @@
 import { drawnOrder } from '../../../data/rows/order.ts'
-import { type SgdKernels, type SgdOutput, settingWords, sgdKernels, sgdState } from '../../../base/kernels/sgd-rows.ts'
+import { type SgdOutput, settingWords, sgdKernels, sgdState } from '../../../base/kernels/sgd-rows.ts'
+import { conversionWords, convertedRows } from '../../../base/kernels/stored-rows.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
 import { partsOf, visibleRows } from '../../../engine/rows/row-window.ts'
 import { ShuffledPasses } from '../../../engine/rows/shuffled-passes.ts'
-import { copyFloats, rowsInPlace } from '../../shared/float-rows.ts'
+import { rowsInPlace } from '../../shared/float-rows.ts'
 import { type LinearInput, outputsOf } from './design.ts'
 import {
   objectiveOf,
@@ -24,7 +25,6 @@ import type { sgdOptions } from './sgd-options.ts'
 
 export type SgdMemory = ReturnType<typeof layOutSgd>
 
-const blockRows = 256
 /** Indexes in the state of an output, after those of the kernel: the best objective, epochs without improvement, and a finished flag. */
 const [best, idle, ended] = [8, 9, 10] as const
 
@@ -37,13 +37,7 @@ export function layOutSgd(shape: RoleShape<RoleShape['options'], LinearInput>, a
     order: allocate('int32', rows, 'order of rows'),
     /** The row weights for one output. Empty without class weights. */
     weights: allocate('float64', input.classWeights ? rows : 0, 'weights for an output'),
-    /** A buffer for rows that the kernel cannot read in place. */
-    block: {
-      values: allocate('float64', shape.isSparse ? 0 : blockRows * d, 'block of rows'),
-      targets: allocate('float64', blockRows, 'targets of a block'),
-      weights: allocate('float64', blockRows, 'weights of a block'),
-      order: allocate('int32', blockRows, 'rows of a block'),
-    },
+    conversion: allocate('float64', shape.isSparse ? 0 : conversionWords(d), 'converted row'),
     /** For each output: its state, then its weights. */
     outputs: allocate('float64', outputsOf(shape).outputs * outputLength(d), 'models'),
   }
@@ -65,7 +59,8 @@ export function openSgd(site: SgdSite) {
   memory.settings.set(sgdSettings(options))
   const { classWeights } = site.input
   const { targets, weight } = visibleRows(data)
-  const visit = visitorOf(site, kernels, classWeights ? memory.weights : weight)
+  const rows = rowsInPlace(visibleRows(data)) ?? convertedRows(visibleRows(data), memory.conversion)
+  const weights = classWeights ? memory.weights : weight
   const ordersOf = ordersFor(site, options.shuffle)
   const places = Math.min(memory.targets.length, targets.length)
 
@@ -77,7 +72,7 @@ export function openSgd(site: SgdSite) {
       for (const k of own) {
         if (classWeights)
           for (let row = 0; row < places; row++) memory.weights[row] = (weight?.[row] ?? 1) * (targets[row] === k ? classWeights[k] : 1)
-        losses[k] += visit(order, positiveClass(classes, k), models[k])
+        losses[k] += kernels.visit(rows, order, memory.targets, weights, positiveClass(classes, k), memory.settings, models[k])
       }
     }
     return own.map((k) => objectiveOf(models[k], losses[k] / Math.max(1, n), options))
@@ -162,33 +157,5 @@ function ordersFor({ data, rows, range: all, seed, memory }: SgdSite, shuffle: b
   }
   return function* (epoch) {
     for (let first = 0; first < rows; first = passes.endOf(first)) yield load(epoch, first)
-  }
-}
-
-/** Trains on rows in place if the kernel can read them there. Otherwise it copies them to float64, block by block. */
-function visitorOf(
-  { data, width: d, memory }: SgdSite,
-  kernels: SgdKernels,
-  weight: F64 | undefined,
-): (order: Int32Array, positive: number, of: SgdOutput) => number {
-  const { features, scale, shift } = visibleRows(data)
-  const { settings, targets, block } = memory
-  const rows = rowsInPlace(visibleRows(data))
-  if (rows) return (order, positive, of) => kernels.visit(rows, order, targets, weight, positive, settings, of)
-  const { values, targets: own, weights, order: places } = block
-  return (order, positive, of) => {
-    let sum = 0
-    for (let start = 0; start < order.length; start += blockRows) {
-      const count = Math.min(blockRows, order.length - start)
-      for (let i = 0; i < count; i++) {
-        const row = order[start + i]
-        copyFloats(features.subarray(row * d, (row + 1) * d), scale, shift, values.subarray(i * d, (i + 1) * d))
-        own[i] = targets[row]
-        weights[i] = weight?.[row] ?? 1
-        places[i] = i
-      }
-      sum += kernels.visit({ values, width: d }, places.subarray(0, count), own, weights, positive, settings, of)
-    }
-    return sum
   }
 }
