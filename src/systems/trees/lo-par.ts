@@ -9,6 +9,7 @@ import { Mislabels } from './parts/mislabels.ts'
 import { leastError, noBetterThanGuessing } from './parts/samme.ts'
 import { decodeTrees, encodeTree, type Tree } from './parts/tree.ts'
 import { Segment } from '../../base/memory/segment.ts'
+import type { Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem } from '../define.ts'
 import { committeeSystem, depth, learningRate } from './parts/vote-options.ts'
 
@@ -21,10 +22,11 @@ const leastConfidence = 1e-6
  *
  *   D(i, y) = 1/(n(K−1)), y ≠ y_i
  *   repeat:  L_j ← tree on n rows, drawn by Σ_y D(i, y)                         each worker draws its own sample
- *            c_j = ln((1−ε_j)/ε_j), ε_j the pseudo-loss of L_j on all rows      its confidence
- *            {c_j·L_j} to all;  h(x, y) = Σ_j c_j·L_j(x, y) / Σ_j c_j           all-gather of trees
+ *            {L_j} to all                                                       all-gather of trees
+ *            c_j = ln((1−ε_j)/ε_j), ε_j the pseudo-loss of L_j                  from here on, each worker takes a block of rows
+ *            h(x, y) = Σ_j c_j·L_j(x, y) / Σ_j c_j
  *            ε = ½ Σ D(i, y)·(1 − h(x_i, y_i) + h(x_i, y));  β = ε/(1−ε)
- *            D(i, y) ← D(i, y)·β^(½(1 + h(x_i, y_i) − h(x_i, y))) / Z            every worker, so D is never sent
+ *            D(i, y) ← D(i, y)·β^(½(1 + h(x_i, y_i) − h(x_i, y))) / Z            all-gather of Σ_y D(i, y)
  *   H(x) = argmax_y Σ_t ln(1/β_t)·h_t(x, y)
  */
 export const boostLoPar = defineRoleSystem({
@@ -42,14 +44,14 @@ export const boostLoPar = defineRoleSystem({
   isFromAbstract: true,
   rung: 'metric',
   evaluates: 'the weighted error of the trees of the last round',
-  bytesPerStep: '(16 + 16(L−1) + 4KL)·(p−1) for trees with L leaves and K classes',
+  bytesPerStep: '(32 + 16(L−1) + 4KL + (8n + 32)/p)·(p−1) for n rows, and trees with L leaves and K classes',
   workloads: ['boosting/waveform', 'boosting/led', 'boosting/covtype'],
   deviations: [
     'The abstract combines the classifiers by their confidence. The formula for the confidence is our reading.',
     'The classifiers are trees. The paper uses neural networks.',
   ],
   tuning:
-    'More workers lower the number of rounds that you need, but not the time of a round. Raise `depth` if the pseudo-loss of the first rounds is near 0.5.',
+    'More workers lower the number of rounds that you need. Each round sends a weight for each row, so prefer `boost-lo-dist` on slow links. Raise `depth` if the pseudo-loss of the first rounds is near 0.5.',
   replicated: true,
   takesWeights: true,
   rows: 'all',
@@ -58,41 +60,43 @@ export const boostLoPar = defineRoleSystem({
   layOutShared: (shape, allocate) => layOutForest(shape, allocate, 0, true),
   roles: {
     *site(site) {
-      const { rank, rows: n, width: d, classes: K, options } = site
+      const { rank, range, rows: n, width: d, classes: K, options } = site
       const shared = site.shared.memory as ForestMemory
       const all = { ...site, range: { start: 0, end: n }, memory: { rows: shared.rows, growth: shared.growth[rank] } }
       const grow = openClasses(all)
       yield* site.sumOf(0) // Wait until all columns are encoded.
       const kernels = growthKernels(Segment.of(shared.rows.codes) as Segment)
-      const { x, labels, weights } = classRows(all)
+      const { x, labels, weights } = classRows(site)
       if (K < 2) throw new DataError('boost-lo-par: all rows have the same class — expected at least two classes')
       const D = new Mislabels(labels, K, (row) => weights[row] / (K - 1))
-      const [h, w] = [new Float64Array(n * K), new Float64Array(n)]
+      const [h, w] = [new Float64Array(labels.length * K), new Float64Array(n)]
+      const blockRows = site.blocks.map(({ start, end }) => end - start)
       const committee = new GrowingCommittee()
 
-      /** Computes h for these trees, and returns its pseudo-loss. */
+      /** Computes h for these trees, and returns this block's part of its pseudo-loss. */
       function lossOf(group: readonly Tree[]): number {
         groupShares(group, x, d, h)
-        return Math.max(D.pseudoLoss(h), leastError)
+        return D.pseudoLoss(h)
       }
-      function boost(group: readonly Tree[]): number {
-        const epsilon = lossOf(group)
+      function* boost(group: readonly Tree[]): Task<number> {
+        const epsilon = Math.max(yield* site.sumOf(lossOf(group)), leastError)
         if (epsilon >= 0.5 - leastError) return 0.5
         const beta = (epsilon / (1 - epsilon)) ** options.learningRate
-        D.divide(D.reweigh(beta, h))
+        D.divide(yield* site.sumOf(D.reweigh(beta, h)))
         committee.add(group, -Math.log(beta))
         return epsilon
       }
 
-      for (const group of site.resumed ? committeeFrom(site.resumed).groups : []) boost(group)
+      for (const group of site.resumed ? committeeFrom(site.resumed).groups : []) yield* boost(group)
       for (let step = site.firstStep; step < site.maxSteps; step++) {
         const random = site.rng(1, step)
-        D.ofRows(w)
+        D.ofRows(w.subarray(range.start, range.end))
+        yield* site.gatherBlocks(w, blockRows)
         drawByWeight(kernels, w, shared.sums[rank], all.memory.growth, [random.integer(2 ** 31), random.integer(2 ** 31)])
-        const L = sharesOf(grow(options.depth))
-        const confidence = Math.max(Math.log(1 / lossOf([L]) - 1), leastConfidence)
-        const own = { ...L, leaves: L.leaves.map((share) => confidence * share) }
-        const epsilon = boost((yield* site.gather(encodeTree(own))).flatMap(decodeTrees))
+        const trees = (yield* site.gather(encodeTree(sharesOf(grow(options.depth))))).flatMap(decodeTrees)
+        const losses = Float64Array.from(trees, (L) => lossOf([L]))
+        yield* site.sum(losses)
+        const epsilon = yield* boost(trees.map((L, j) => timesConfidence(L, losses[j])))
         if (committee.size === 0) throw noBetterThanGuessing('boost-lo-par')
         site.endIf(epsilon <= leastError)
         if (!(yield* site.step(epsilon, () => committee.state))) break
@@ -101,3 +105,8 @@ export const boostLoPar = defineRoleSystem({
     },
   },
 })
+
+function timesConfidence(tree: Tree, pseudoLoss: number): Tree {
+  const confidence = Math.max(Math.log(1 / Math.max(pseudoLoss, leastError) - 1), leastConfidence)
+  return { ...tree, leaves: tree.leaves.map((share) => confidence * share) }
+}

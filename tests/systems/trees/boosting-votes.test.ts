@@ -61,11 +61,11 @@ describe('boost-lo-par', () => {
     }
   })
 
-  it('sends only trees', async () => {
+  it('sends trees, their losses and a weight for each row', async () => {
     const [L, K, p] = [2, 3, 3]
     const barrier = 16 * (p - 1)
     const run = await learn('boost-lo-par', waves, { systemOptions: { depth: 1 } })
-    expect(bytesOf(run)).toBe(barrier + 6 * p * (16 + 16 * (L - 1) + 4 * K * L) * (p - 1))
+    expect(bytesOf(run)).toBe(barrier + 6 * (p * (32 + 16 * (L - 1) + 4 * K * L) + 8 * waves.rows + 32) * (p - 1))
   })
 })
 
