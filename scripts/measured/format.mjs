@@ -55,9 +55,11 @@ export function sourceOf(rows) {
     const facts = [...own.map((each) => each.join(' ')), `load ${load.toFixed(1)}`]
     return `${signs[index]}[${processor}](../${path}) (${facts.join(', ')})`
   })
-  const { name } = files[0]
+  const { benchmark } = files[0]
+  const names = distinct(files.map(({ name }) => name))
+  const command = `tutti bench ${names.length === 1 ? names[0] : benchmark}`
   return {
-    caption: `[\`tutti bench ${name}\`](../benchmarks/${name}/README.md) on ${machines.join('; ')}.`,
+    caption: `[\`${command}\`](../benchmarks/${benchmark}/README.md) on ${machines.join('; ')}.`,
     mark: (row) => signs[files.indexOf(row.report)],
   }
 }

@@ -9,7 +9,7 @@ export const reports = []
 function read(benchmark, file) {
   const path = `benchmarks/${benchmark}/results/${file}-2-cores.json`
   // If only a part of a benchmark has run, its report has the name of that file.
-  const { rows, ...report } = { ...readJson(at(path)), name: benchmark, path }
+  const { rows, ...report } = { ...readJson(at(path)), benchmark, path }
   reports.push(report)
   return rows.map((row) => ({ ...row, report }))
 }
