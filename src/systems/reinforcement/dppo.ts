@@ -6,6 +6,7 @@ import { Tally } from './parts/learning/tally.ts'
 import { learned } from '../../engine/roles/learned.ts'
 import { layOutNetwork, type NetworkMemory } from '../../engine/roles/network.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { addTo } from '../shared/vectors.ts'
 import { ppoDefaults, ppoOptimizer, ppoOptions, rateAt } from './parts/ppo-options.ts'
 
 /** A worker sends a tally and a gradient. An empty message asks for the tally of the run, and the reply contains only that. */
@@ -166,7 +167,3 @@ export const dppo = defineRoleSystem({
     },
   },
 })
-
-function addTo(sum: Float32Array, values: Float32Array): void {
-  for (let i = 0; i < sum.length; i++) sum[i] += values[i]
-}
