@@ -150,7 +150,10 @@ function* judgeRows(site: Site, members: readonly Predict[], rows: Int32Array, s
 }
 
 function best(candidates: Candidate[], count: number): Candidate[] {
-  return candidates.sort((a, b) => b.usefulness - a.usefulness || a.key - b.key || a.row - b.row).slice(0, count)
+  // Numbers sort much faster than objects.
+  const least = new Float64Array(candidates.map(({ usefulness }) => usefulness)).sort().at(-count) ?? Number.NEGATIVE_INFINITY
+  const useful = candidates.filter(({ usefulness }) => !(usefulness < least))
+  return useful.sort((a, b) => b.usefulness - a.usefulness || a.key - b.key || a.row - b.row).slice(0, count)
 }
 
 function* bestOfAll(site: Site, own: Candidate[], count: number): Task<Candidate[]> {

@@ -2,7 +2,7 @@
 import { countOf, numberAt, type RowNumbers } from '../../../data/rows/row-numbers.ts'
 import { kernelsFor } from '../../../base/kernels/load.ts'
 import { lloydScratchBytes, surveyBytes } from '../../../base/kernels/scratch.ts'
-import type { F32, F64 } from '../../../base/memory/dtype.ts'
+import type { F32, F64, U8 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
@@ -51,16 +51,25 @@ export function openBatches(memory: BatchMemory, start: Start): Batches {
   const k = centers.length / d
   const hasOrigin = start.origin.some((value) => value !== 0)
 
-  /** The kernel copies random rows faster, because their cache misses overlap. It also converts bytes faster. */
-  function blockOf(data: BatchRows, numbers: RowNumbers): F32 {
+  function isReadable(data: BatchRows): data is BatchRows & { readonly features: F32 | U8 } {
     const { features, scale } = data
     const isPlain = features instanceof Uint8Array || (features instanceof Float32Array && scale === 1)
-    if (!isPlain || hasOrigin || features.buffer !== scratch.buffer) return nearRows(data, numbers, start.origin, memory.block)
+    return isPlain && !hasOrigin && features.buffer === scratch.buffer
+  }
+
+  /** The kernel copies random rows faster, because their cache misses overlap. It also converts bytes faster. */
+  function blockOf(data: BatchRows, numbers: RowNumbers): F32 {
+    if (!isReadable(data)) return nearRows(data, numbers, start.origin, memory.block)
     const rows = memory.numbers.subarray(0, countOf(numbers))
     const rowAt = numberAt(numbers)
     for (let i = 0; i < rows.length; i++) rows[i] = rowAt(i)
-    kernels.gather(features, rows, d, memory.block, scale, 0)
+    kernels.gather(data.features, rows, d, memory.block, data.scale, 0)
     return memory.block.subarray(0, rows.length * d)
+  }
+
+  /** Consecutive rows need no copy if the kernels can read them. */
+  function inPlace(data: BatchRows, numbers: RowNumbers): BatchRows['features'] | undefined {
+    return 'start' in numbers && isReadable(data) ? data.features.subarray(numbers.start * d, numbers.end * d) : undefined
   }
 
   return {
@@ -69,10 +78,11 @@ export function openBatches(memory: BatchMemory, start: Start): Batches {
       centers.set(start.centres)
     },
     add(data, numbers, weights) {
-      const block = blockOf(data, numbers)
+      const stored = weights ? undefined : inPlace(data, numbers)
+      const [block, scale] = stored ? [stored, data.scale] : [blockOf(data, numbers), 1]
       if (block.length === 0) return 0
       const survey = kernels.survey(block, 0, block.length / d, d, memory.survey)
-      const inertia = kernels.lloyd(block, 1, survey, centers, k, sums.fill(0), sums.subarray(k * d), labels, scratch)
+      const inertia = kernels.lloyd(block, scale, survey, centers, k, sums.fill(0), sums.subarray(k * d), labels, scratch)
       if (weights) return addWeighted(memory, weights, d)
       for (let at = 0; at < sums.length; at++) statistic[at] += sums[at]
       return inertia
