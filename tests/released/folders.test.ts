@@ -9,6 +9,7 @@ import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { like } from './like.ts'
 import { experiments, runs } from './programs/0.4.0/runs.ts'
+import { systemRuns } from './programs/0.4.0/systems.ts'
 
 const folder = fileURLToPath(new URL('./0.4.0/', import.meta.url))
 const scratch = tempFolder('released')
@@ -43,6 +44,15 @@ it.each(Object.entries(runs))('%s resumes, and learns what the release learns', 
   // The gradients of asp arrive in any order.
   if (name === 'asp') expect(Math.hypot(...values.map((value, at) => value - learned[at]))).toBeLessThan(0.3)
   else expect(values).toEqual(like(learned, 3))
+})
+
+it.each(systemRuns)('%s continues from its checkpoint, to about the score of the release', slow, async (system, run) => {
+  const { finalMetric, ...counts } = json(folder, 'checkpoints.json')[system]
+  const { summary } = await run({ out: join(scratch, system), resume: copyOf(`checkpoints/${system}`) })
+  expect(summary).toMatchObject({ status: 'done', ...counts })
+  // The items of mf-nomad take other routes, so its error may be lower.
+  if (system === 'mf-nomad') expect(summary.finalMetric! / finalMetric).toBeLessThan(1.05)
+  else expect(summary.finalMetric! / finalMetric).toBeCloseTo(1, 1)
 })
 
 it('a resumed comparison keeps its runs, and the fields of its results', async () => {
