@@ -25,8 +25,8 @@ const { runWhole, workloadData } = await import(join(root, 'dist/experiments/wor
 const leastBytes = 100
 
 /** The counts of the busiest worker, with few workers and with many. */
-async function countsOf(system: AnySystem): Promise<Counts[]> {
-  const { workload: id, model, dataOptions, keepsRow, counts = [8, 32], ...options } = jobOf(system)
+async function countsOf(system: AnySystem, job = jobOf(system)): Promise<Counts[]> {
+  const { workload: id, model, dataOptions, keepsRow, counts = [8, 32], ...options } = job
   const workload = { ...workloads[id], ...(model && { model: (rows: Dataset) => model(nn, rows) }) }
   const all = await workloadData(workload, options.rows, { ...dataOptions, ...(workload.kind === 'deep' && { testRows: 32 }) })
   const kept = keepsRow && upTo(all.rows).filter((row) => keepsRow(all.features.values, row))
@@ -51,4 +51,10 @@ it.for(parallel.map((system) => [system.id, system] as const))('%s scales to 32 
     expect.soft(growth, `the growth of ${name}`).toBeLessThanOrEqual(allowed ?? usualGrowth[name])
     if (allowed) expect.soft(growth, `an exception for ${name} that is no longer needed`).toBeGreaterThan(0.9 * usualGrowth[name])
   }
+})
+
+it('gives the busiest of 32 workers of dbscan-pds less than a tenth of the serial work', async () => {
+  const system = systems['dbscan-pds']!
+  const [one, many] = await countsOf(system, { ...jobOf(system), counts: [1, 32] })
+  expect(many!.work / one!.work).toBeLessThan(0.1)
 })

@@ -36,6 +36,10 @@ it('k-means++ sends single rows, on the train clock', async () => {
   expect(seeded.summary.trainSeconds).toBeGreaterThan((2 * 49 * lan.latencyMs) / 1000)
 })
 
+it('k-means sends at most 300 kB for the seeding and a step on 200,000 rows', slow, async () => {
+  expect(busiest(await run('km-lloyd', 'kmeans/blobs', 8, 200_000), 'bytes')).toBeLessThan(300_000)
+})
+
 describe('scalable k-means++', slow, () => {
   const init = 'scalable-k-means++'
 

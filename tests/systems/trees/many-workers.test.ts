@@ -38,9 +38,9 @@ it.each([true, false])('sends hardly more from each of 32 workers than from each
   expect(many.state).toEqual(few.state)
 })
 
-it('runs on 128 workers in one process', slow, async () => {
+it.each([true, false])('runs on 128 workers in one process (copies: %s)', slow, async (copies) => {
   const rows = await friedman(2000)
-  const run = await learn(rows, 128)
+  const run = await learn(rows, 128, { copies })
   expect(busiest(run, 'messages')).toBeLessThanOrEqual(1500)
   expect(run.state).toEqual((await learn(rows, 1)).state)
 })
