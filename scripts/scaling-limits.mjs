@@ -89,7 +89,7 @@ const exceptions = [
     systems: ['boost-lo-par'],
     bytes: linear,
     work: 1.5,
-    reason: 'In each round, every worker adds a tree on all rows, which the others must receive and apply.',
+    reason: 'In each round, every worker grows a tree on all rows, which the others must receive.',
   },
   {
     systems: ['boost-resilient'],

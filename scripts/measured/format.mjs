@@ -56,6 +56,7 @@ export function sourceOf(rows) {
     return `${signs[index]}[${processor}](../${path}) (${facts.join(', ')})`
   })
   const { benchmark } = files[0]
+  // If only a part of a benchmark has run, its report has the name of that file.
   const names = distinct(files.map(({ name }) => name))
   const command = `tutti bench ${names.length === 1 ? names[0] : benchmark}`
   return {

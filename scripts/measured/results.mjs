@@ -8,7 +8,6 @@ export const reports = []
 /** The rows of one file. Each row refers to its `report`, which names the machine. */
 function read(benchmark, file) {
   const path = `benchmarks/${benchmark}/results/${file}-2-cores.json`
-  // If only a part of a benchmark has run, its report has the name of that file.
   const { rows, ...report } = { ...readJson(at(path)), benchmark, path }
   reports.push(report)
   return rows.map((row) => ({ ...row, report }))
