@@ -43,8 +43,6 @@ export interface SgdOutput {
   readonly weights: Float64Array
 }
 
-export type SgdKernels = ReturnType<typeof sgdKernels>
-
 /** The kernels on `segment`, which must contain all arrays. */
 export function sgdKernels(segment: Segment) {
   const wasm = exportsFor(segment)
