@@ -74,15 +74,15 @@ it('weightDecay shrinks the weights, dropout raises the training loss, and cosin
   expect(curve.at(-1)).toBeCloseTo(curve.at(-2)!, 3)
 })
 
-it('a fit that is stopped within an epoch resumes to the same weights', slow, async () => {
+it.each([1, 2])('a fit on %i workers that is stopped within an epoch resumes to the same weights', slow, async (workers) => {
   // Long enough that the stop comes before the end on a busy machine, too.
   const settings = { hiddenLayerSizes: 256, maxIter: 150, nIterNoChange: 150, batchSize: 2, dropout: 0.1, earlyStopping: true }
   const out = mkdtempSync(join(tmpdir(), 'tutti-mlp-'))
   const stop = new AbortController()
   const onEvent = ({ type }: { readonly type: string }): void => (type === 'step' ? stop.abort() : undefined)
-  await expect(new MLPRegressor(settings).fit(x, smooth, { out, signal: stop.signal, onEvent })).rejects.toThrow('aborted')
-  const resumed = await new MLPRegressor(settings).fit(x, smooth, { resume: out })
-  const whole = await new MLPRegressor(settings).fit(x, smooth)
+  await expect(new MLPRegressor(settings).fit(x, smooth, { workers, out, signal: stop.signal, onEvent })).rejects.toThrow('aborted')
+  const resumed = await new MLPRegressor(settings).fit(x, smooth, { workers, resume: out })
+  const whole = await new MLPRegressor(settings).fit(x, smooth, { workers })
   expect([resumed.coefs_, resumed.lossCurve_]).toEqual([whole.coefs_, whole.lossCurve_])
 })
 

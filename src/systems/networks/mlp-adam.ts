@@ -1,6 +1,5 @@
-import { drawnOrder } from '../../data/rows/order.ts'
 import { DataError } from '../../base/errors.ts'
-import { ofAllRows, partOfBatch, partSizes, rowsFor } from './parts/batch-shares.ts'
+import { ofAllRows, ordersOf, partOfBatch, partSizes, rowsFor } from './parts/batch-shares.ts'
 import { layersOf, shapeArrays } from './parts/fitted-perceptron.ts'
 import { WeightedBatches, weightOf } from './parts/weighted-batches.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
@@ -37,8 +36,8 @@ const options = {
 type Options = OptionValues<typeof options>
 type Input = Partial<Pick<PerceptronShape, 'hidden' | 'bins'>>
 
-/** The random stream of the order of the rows. */
-const orderStream = 41
+/** Several workers add their losses and look for a stop only after this many batches, because that takes another all-reduce. */
+const batchesPerAgreement = 8
 /** The fraction of the updates over which the cosine schedule warms up. */
 const warmupShare = 0.05
 
@@ -62,7 +61,7 @@ export const mlpAdam = defineRoleSystem({
   rung: 'metric',
   maxStaleness: '0',
   evaluates: 'the mean loss of an epoch, measured before each update, plus the penalty at its end',
-  bytesPerStep: '4n·2(p−1)/p for each batch',
+  bytesPerStep: '4n·2(p−1)/p for each batch; with `shuffle`, one worker also broadcasts 4 for each row',
   faultOutcome: 2,
   workloads: ['perceptron/waveform'],
   deviations: [],
@@ -148,7 +147,7 @@ function optimizerOf({ weightDecay, beta1, beta2, epsilon }: Options, l2: number
 }
 
 /**
- * Returns a function that trains the rest of an epoch. It returns the loss, or undefined as soon as the user asks for a stop.
+ * Returns a function that trains the rest of an epoch. It returns the loss, or undefined if the user asks for a stop.
  * @param sum - The summed loss of the epoch so far
  */
 function epochsOf(
@@ -171,17 +170,21 @@ function epochsOf(
   const l2 = options.weightDecay > 0 ? 0 : (options.alpha * rows.length) / (size * total)
   const optimizer = optimizerOf(options, l2)
   const partOf = partOfBatch(site, size)
-  const order = rows.slice()
+  const orderOf = ordersOf(site, rows)
   return function* (epoch) {
-    if (options.shuffle) drawnOrder(site.seed, orderStream, epoch, rows, order)
+    const order = yield* orderOf(epoch)
+    statistic[0] = 0
     for (let at = network.updates - epoch * batches; at < batches; at++) {
       const batch = order.subarray(at * size, (at + 1) * size)
       const weight = weightOf(weights, batch)
-      statistic[0] = yield* local.gradient(partOf(batch), halved * weight || 1)
+      statistic[0] += weight * (yield* local.gradient(partOf(batch), halved * weight || 1))
       if (worldSize > 1) yield* site.sum(network.memory.gradients)
-      if (worldSize > 1 ? !(yield* site.sumStatistic('tree')) : site.stopRequested()) return undefined
-      sum[0] += statistic[0] * weight
       network.update(optimizer, learningRateAt(rates, options.learningRateInit, network.updates, updates))
+      if (worldSize > 1 && at + 1 < batches && (at + 1) % batchesPerAgreement > 0) continue
+      const goesOn = worldSize > 1 ? yield* site.sumStatistic('tree') : !site.stopRequested()
+      sum[0] += statistic[0]
+      statistic[0] = 0
+      if (!goesOn) return undefined
     }
     const loss = sum[0] / total + (l2 / 2) * squaredWeights(network.state)
     sum[0] = 0

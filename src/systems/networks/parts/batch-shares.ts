@@ -3,10 +3,14 @@
  * parts. Otherwise each takes the rows of a batch that it owns, whose number varies.
  */
 import { blockRange } from '../../../base/block-range.ts'
+import { drawnOrder } from '../../../data/rows/order.ts'
 import { countOf } from '../../../data/rows/row-numbers.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 
 type Options = { readonly shuffle: boolean; readonly batchSize: number }
+
+/** The random stream of the order of the rows. */
+const orderStream = 41
 
 /** Every process stores a table of up to this many values, because equal parts are faster. */
 const mostCopiedValues = 2 ** 22
@@ -23,6 +27,24 @@ export function partSizes(shape: RoleShape<Options>): number[] {
   const mean = Math.ceil(size / worldSize)
   const deviation = rowsFor(options, shape) === 'all' ? 0 : Math.sqrt(mean * (1 - 1 / worldSize))
   return [...new Set([0, 1, 2, 3].map((times) => Math.min(size, mean + Math.ceil(times * deviation))))]
+}
+
+/**
+ * Returns a function that gives the order of `rows` in one epoch after another. Shuffling can take longer than one worker's share of an
+ * epoch. So p workers draw the next p orders at the same time, and each broadcasts its own when that epoch begins.
+ */
+export function ordersOf(site: Site<unknown, Options>, rows: Int32Array): (epoch: number) => Task<Int32Array> {
+  const { rank, worldSize, firstStep, maxSteps, options } = site
+  const drawn = rows.slice()
+  const received = worldSize > 1 ? rows.slice() : drawn
+  return function* (epoch) {
+    if (!options.shuffle) return rows
+    const owner = (epoch - firstStep) % worldSize
+    if (owner === 0 && epoch + rank < maxSteps) drawnOrder(site.seed, orderStream, epoch + rank, rows, drawn)
+    const order = owner === rank ? drawn : received
+    yield* site.broadcast(order, owner)
+    return order
+  }
 }
 
 /** Returns a function that selects this worker's part of a batch with at most `size` rows. Its next call overwrites the result. */
