@@ -1,6 +1,6 @@
 /** K-means, central and peer to peer, and which peers communicate. */
 import { describe, expect, it } from 'vitest'
-import { KMeans } from '../../../dist/index.js'
+import { data, fit as fitSystem, KMeans } from '../../../dist/index.js'
 import { runWhole, type WholeRun } from '../../../dist/experiments/workloads/run.js'
 import { overlay } from '../../../dist/engine/program/overlay.js'
 import { slow } from '../../slow.ts'
@@ -88,4 +88,18 @@ describe('km-wsn-consensus', () => {
     const result = await run('km-wsn-consensus', { extra: undefined, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeLessThan(1.6 * (whole.summary.finalMetric as number))
   })
+})
+
+it('km-minibatch gives each row of bytes its nearest centre', async () => {
+  const [rows, width] = [203, 37]
+  const features = Uint8Array.from({ length: rows * width }, (_, at) => (at * at) % 251)
+  const spec = { system: 'km-minibatch', fabric: 'virtual', workers: 3, maxSteps: 4, systemOptions: { k: 3, batchRows: 30 } } as const
+  const { state, ofRows } = await fitSystem({ ...spec, data: data.fromArrays({ features, shape: [rows, width] }) })
+  const centres = state['centers']!.values
+  const distances = Array.from({ length: rows }, (_, row) => {
+    const values = features.subarray(row * width, (row + 1) * width)
+    return [0, 1, 2].map((centre) => values.reduce((sum, value, j) => sum + (value - centres[centre * width + j]!) ** 2, 0))
+  })
+  expect([...ofRows['labels']!]).toEqual(distances.map((each) => each.indexOf(Math.min(...each))))
+  expect(state['inertia']!.values[0]! / distances.reduce((sum, each) => sum + Math.min(...each), 0)).toBeCloseTo(1, 6)
 })
