@@ -3,7 +3,7 @@ import { optim } from '../../nn/optim.ts'
 import { LearnerLine } from './parts/acting/exchange.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
 import { environmentOf, learnsByActing, modelOf, networkOf } from './parts/agent.ts'
-import { valueAgent } from './parts/agent-form.ts'
+import { type AgentForm, valueAgent } from './parts/agent-form.ts'
 import type { EnvironmentInfo } from './parts/environment.ts'
 import { Exam } from './parts/exam.ts'
 import { Shard, ShardLines } from './parts/learning/parameter-shards.ts'
@@ -15,7 +15,7 @@ import { Table } from './parts/replay/table.ts'
 import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
 import type { Site, State, Task } from '../../engine/roles/role.ts'
-import { defineRoleSystem, type OptionValues, option } from '../define.ts'
+import { defineRoleSystem, type OptionValues, option, resolveOptions } from '../define.ts'
 import { dqnOnImages, dqnOptions, imageDefaults, layOutWithTarget, type WithTarget } from './parts/q-learning.ts'
 
 const optimizers = { adam: optim.adam({ learningRate: 1e-3 }), adagrad: optim.adagrad() }
@@ -37,7 +37,28 @@ const gorilaOptions = {
   ...dqnOptions,
 } as const
 
-type GorilaSite = Site<WithTarget, OptionValues<typeof gorilaOptions>>
+type Options = OptionValues<typeof gorilaOptions>
+type GorilaSite = Site<WithTarget, Options>
+
+const withDefaultsOfDqn: AgentForm<Options> = {
+  ...valueAgent,
+  defaults: (environment) => imageDefaults(environment, dqnOnImages),
+  needs({ servers, replay, learners }): Record<string, number> {
+    if (replay === 'global') return { server: servers, replay: 1, learner: learners, actor: 1 }
+    if (learners === 1) return { server: servers, bundle: 1 }
+    throw new ConfigError(`rl-gorila: each bundle has one learner — expected learners=1, got ${learners} (set replay=global)`)
+  },
+  fewest: ({ servers, learners }) => (learners === 1 ? servers + 1 : undefined),
+}
+
+/** Together, the bundles explore as long and keep as many transitions as rl-dqn. Otherwise the early, random steps would fill their batches. */
+function dividedDefaults(environment: EnvironmentInfo, set: Partial<Options>, workers: number): Partial<Options> {
+  const ofOne = imageDefaults(environment, dqnOnImages)
+  const { capacity, explorationSteps, start, batch, servers, replay } = resolveOptions(gorila, { ...ofOne, ...set }) as Options
+  const bundles = replay === 'local' ? Math.max(1, workers - servers) : 1
+  const least = Math.min(capacity, Math.max(start, batch))
+  return { ...ofOne, capacity: Math.max(least, Math.ceil(capacity / bundles)), explorationSteps: Math.ceil(explorationSteps / bundles) }
+}
 
 /**
  * Use this system to run DQN on many workers that each act, store and compute gradients, around a parameter server.
@@ -88,24 +109,16 @@ export const gorila = defineRoleSystem({
     'By default, each bundle has its own replay buffer, as in the experiments of the paper.',
     'One worker stores the global replay buffer, and makes the actors or the learners wait if they are ahead. In the paper, it is a distributed database.',
     'The defaults are those of rl-dqn: Adam, and double targets of three steps. For the paper, set optimizer=adagrad, double=false and n=1.',
+    'The defaults of `capacity` and `explorationSteps` are divided by the number of bundles. A value that you set applies to each bundle.',
     'ε falls with the steps of each bundle, or of all actors. In the paper, it falls with the updates of the server.',
     'The paper gives no limits for stale gradients and outliers, so `maxStaleness` and `outlier` are our choices.',
     'A resumed run, and a bundle that replaces a lost one, start with an empty replay buffer and a new target network. A replacement also explores again. All workers restart if a server or the global replay buffer is lost.',
   ],
   tuning:
-    'Add servers if the report shows that the bundles wait. With many bundles, lower `learningRate` and raise `copyEvery`, because the gradients are staler and the updates more frequent. With replay=global, add actors if the learners wait, and `learners` if the actors wait.',
+    'Add servers if the report shows that the bundles wait. If the return stays low with many bundles, lower `capacity`, so that they forget their early steps sooner. With replay=global, add actors if the learners wait, and `learners` if the actors wait.',
   options: gorilaOptions,
   learns: 'action-values',
-  agent: {
-    ...valueAgent,
-    defaults: (environment) => imageDefaults(environment, dqnOnImages),
-    needs({ servers, replay, learners }): Record<string, number> {
-      if (replay === 'global') return { server: servers, replay: 1, learner: learners, actor: 1 }
-      if (learners === 1) return { server: servers, bundle: 1 }
-      throw new ConfigError(`rl-gorila: each bundle has one learner — expected learners=1, got ${learners} (set replay=global)`)
-    },
-    fewest: ({ servers, learners }) => (learners === 1 ? servers + 1 : undefined),
-  },
+  agent: { ...withDefaultsOfDqn, defaults: dividedDefaults, formerly: withDefaultsOfDqn },
   outboxBytes: 2 ** 21,
   layOut: ({ options, input }, allocate) => layOutWithTarget(modelOf(input), optimizers[options.optimizer], allocate),
   roleOf(rank, { worldSize, options: { servers, replay, learners } }) {
