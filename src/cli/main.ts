@@ -5,8 +5,10 @@ import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
 const terminals = [0, 1, 2].filter(isatty)
+// After a plain stat of a pipe, Node 20 stops resolving links, and imports the linked packages of pnpm as empty. `bigint` avoids that.
+const output = fstatSync(1, { bigint: true })
 // Node resets the SIGHUP that nohup has ignored, so only the redirected streams reveal nohup.
-const outlivesTerminal = terminals.length === 0 && (fstatSync(1).isFile() || fstatSync(1).isCharacterDevice())
+const outlivesTerminal = terminals.length === 0 && (output.isFile() || output.isCharacterDevice())
 // The terminal may close while the modules load.
 if (outlivesTerminal) process.on('SIGHUP', () => {})
 const role = process.env['TUTTI_SUPERVISED'] ? 'supervised' : 'alone'
