@@ -184,7 +184,7 @@ const reading = {
 } as const
 
 const ofWorkload = 'set by the workload'
-const networks = 'lan, 10gbit, 100mbit, wan, or LATENCY:BANDWIDTH such as 5ms:12.5mb'
+const networks = 'lan, 10gbit, 100mbit, wan, or DELAY:BYTES_PER_SECOND such as 5ms:12.5mb'
 const fabric = { value: 'name', takes: fabricNames.join(', '), parse: parseOneOf(fabricNames) } as const
 
 const spreading = ofTrain({

@@ -33,7 +33,7 @@ export function choiceOf(plan: Plan): ChosenSystem | undefined {
     `auto: ${chosen.system}, expected to be ${times(chosen.speedup)} times as fast as one worker${beside}`,
     ...hostFacts(plan),
     tooLarge.length > 0 && `there is too little memory for ${listed(tooLarge)}`,
-    isAloneFaster(plan) && `one worker is faster: ${hosts ? 'use --workers 1' : 'leave workers out'}`,
+    isAloneFaster(plan) && 'one worker is faster: use --workers 1',
     approximateAdvice(others, chosen),
   ]
   return { system: chosen.system, reason: parts.filter(Boolean).join('; ') }
@@ -61,6 +61,6 @@ function approximateAdvice(others: readonly Way[], chosen: Way): string | undefi
   const way = others.find(({ system, speedup }) => advisedSystems.includes(system) && speedup >= margins.approximate * chosen.speedup)
   return (
     way &&
-    `steps with --system ${way.system} would be ${times(way.speedup / chosen.speedup)} times as fast, but it is approximate and may need more of them`
+    `steps with --system ${way.system} would be ${times(way.speedup / chosen.speedup)} times as fast as with ${chosen.system}, but it is approximate and may need more of them`
   )
 }

@@ -62,7 +62,7 @@ it('sends activations over slow links, and few messages over long ones', async (
   expect((await choose(['bsp', 'gpipe'], { bytesPerS: 1e7 })).system).toBe('gpipe')
   const { ways, reason } = await choose(['lee', 'gpipe', 'bsp', 'local'], { latency: 1 })
   expect(ways[0]).toMatchObject({ system: 'bsp', secondsPerStep: expect.closeTo(1, 0) })
-  expect(reason).toMatch(/; steps with --system local would be [\d.]+ times as fast, but it is approximate/)
+  expect(reason).toMatch(/; steps with --system local would be [\d.]+ times as fast as with \w+, but it is approximate/)
 })
 
 it('lets the smallest host decide what fits', async () => {

@@ -161,7 +161,7 @@ function formatPlan(
     ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
     ...(hosts ? ['', wrapText(choiceOf(plan)?.reason ?? 'No system can train the same model as one worker on these hosts.')] : []),
     ...(isSlower && !hosts
-      ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')]
+      ? ['', wrapText('One worker is faster than any of them, because the messages of a step take longer than its computation.')]
       : []),
     ...(command === undefined ? [] : ['', isSlower ? commandFor('solo', { ...settings, workers: 1 }) : command]),
     ...(all || hidden === 0 ? [] : [`(--all shows ${formatCount(hidden)} more)`]),

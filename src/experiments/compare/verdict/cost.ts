@@ -111,7 +111,7 @@ function basisOf(of: Case, fitting: Present): Basis {
     const worst = of.better === 'higher' ? Math.min(...reached) : Math.max(...reached)
     return targetBasis(of, worst, ' Their final scores differ, so the time is measured up to the score that all of them reached.')
   }
-  const caveat = apart ? ' Their scores differ, so the faster one may have learned less.' : ''
+  const caveat = apart ? ' Their scores differ, so compare them as well as the times.' : ''
   if (stepsDiffer(cells)) return { words: 'for the whole run', why: caveat, wholeRun: true, seconds: (run) => run.trainSeconds }
   const epochs = cells.flatMap((cell) => cell.done.map((run) => run.epochs))
   const same = epochs.every((value) => Math.abs(value - (epochs[0] as number)) <= 0.01 * (epochs[0] as number))
