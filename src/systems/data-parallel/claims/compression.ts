@@ -108,7 +108,8 @@ export const compression: Readonly<Record<string, readonly Claim[]>> = {
     defineClaim({
       text: 'sparse gradients need 270 to 600 times fewer bytes, without loss of accuracy',
       source: 'abstract of Lin et al.',
-      explanation: 'This short run sends a hundredth of the gradients. Lin et al. send a thousandth, and train for many epochs.',
+      explanation:
+        'This short run sends a hundredth of the gradients. Lin et al. send a thousandth, and train for many epochs. Clearing the momentum of sent values, as they do, causes about two thirds of the loss here.',
       ...counted,
       control: noFeedback,
       figures: { saving: { ...saving, atLeast: 270 }, lost: lostAtMost(1) },
