@@ -11,12 +11,12 @@ const leftOut = ['Paper', 'Total speed-up', 'CPU time', 'Waiting']
 
 const verdict = ({ outcome, sentence }) => `*${outcome[0].toUpperCase()}${outcome.slice(1)}.* ${markdownText(sentence)}`
 
-/** Writes a figure, and returns its Markdown. */
+/** Writes a figure, and returns its Markdown. A figure with many lines has numbered parts. */
 function figure(name, description) {
-  const found = sections.flatMap(({ figures }) => figures).find((each) => each.name === name)
-  if (found === undefined) return ''
-  writeOrCheck(`docs/suite-${name}.svg`, figureSvg(found, source))
-  return `![${description}](suite-${name}.svg)`
+  const parts = sections.flatMap(({ figures }) => figures).filter((each) => each.name.replace(/-\d+$/, '') === name)
+  if (parts.length === 0) throw new Error(`docs-suite: the results have no figure '${name}'`)
+  for (const part of parts) writeOrCheck(`docs/suite-${part.name}.svg`, figureSvg(part, source))
+  return parts.map((part) => `![${description}](suite-${part.name}.svg)`).join('\n\n')
 }
 
 function familyTable({ columns, rows, ...table }) {
