@@ -35,6 +35,7 @@ export const results = {
   autofit: read('autofit', 'epyc-avx512'),
   autofitMixed: read('autofit', 'mixed-epyc-avx2'),
   boosting: read('boosting', 'epyc-avx2'),
+  boostingOnHosts: read('boosting', 'hosts-skylake'),
   busy: read('busy', 'epyc-avx2'),
   classical: newestOf('classical', 'xgboost-epyc-avx2', 'v0.4-epyc-avx2', 'epyc-avx512', 'skylake', 'epyc-avx2'),
   data: read('data', 'epyc-avx2'),

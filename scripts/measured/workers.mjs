@@ -65,6 +65,11 @@ export function secondWorker() {
   ]
 }
 
+export function boostingOnHosts() {
+  const rows = results.boostingOnHosts
+  return [sourceOf(rows).caption, comparison(rows, { ours: 'tutti on two hosts' })]
+}
+
 export function autoOnHosts() {
   const rows = select(results.auto, /: auto takes/)
   const seconds = (row) => number(only(results.auto, new RegExp(`^${row.case.split(':')[0]}: choosing`)).ours)
