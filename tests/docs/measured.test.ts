@@ -32,7 +32,11 @@ describe('the page of benchmarks', () => {
 
   it('has every ratio that the README repeats', () => {
     const [speed = ''] = /^## Speed\n[^#]*(#\w[^#]*)*/m.exec(read('README.md')) ?? []
-    const figures = speed.match(/\d+\.\d+/g) ?? []
+    // The figures after this link come from the page of the suite.
+    const [ofBenchmarks = '', ofSuite = ''] = speed.split('(docs/suite.md)')
+    const suite = read('docs/suite.md')
+    expect(ofSuite.match(/\d+\.\d+ [s×]/g)?.filter((figure) => !suite.includes(` ${figure}`))).toEqual([])
+    const figures = ofBenchmarks.match(/\d+\.\d+/g) ?? []
     expect(figures.length).toBeGreaterThan(5)
     expect(figures.filter((figure) => !new RegExp(`[ (]${figure.replace('.', '\\.')}\\D`).test(page))).toEqual([])
   })
