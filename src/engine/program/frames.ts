@@ -2,6 +2,7 @@
  * A frame holds the buffers of one batch in flight. A rank has as many frames as its Program looks back, and `batch` reuses the oldest one.
  */
 import { blockRange } from '../../fabric/communicator.ts'
+import { cached } from '../../nn/cached.ts'
 import {
   bindShape,
   edgePrefix,
@@ -18,6 +19,7 @@ import type { DType, NumericArray, F32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import type { Run } from './instructions/batches.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
+import { localImagesOf, withLocalImages } from './local-images.ts'
 import { declaredArrays, instructionsOf, type Program } from './program.ts'
 
 /**
@@ -63,14 +65,17 @@ export interface PieceRun {
 export function runsOf(program: Program, rank: number, rows: number): ReadonlyMap<Run, PieceRun> {
   const runs = new Map<Run, PieceRun>()
   const known = new Map<string, PieceRun>()
+  const images = localImagesOf(program, rank)
   for (const instruction of instructionsOf(program, rank)) {
     if (instruction.do !== 'run') continue
     const { piece, weights, adds, part = 0, of = 1 } = instruction
     const key = `${piece} ${weights} ${adds === true} ${part}/${of}`
-    const whole = program.pieces?.[piece] as Graph
-    const { start, end } = blockRange(rows, of, part)
-    const run = known.get(key) ?? { instruction, whole, ...pieceOf(whole, end - start, adds === true), start, end }
-    known.set(key, run)
+    const run = cached(known, key, () => {
+      const whole = program.pieces?.[piece] as Graph
+      const { start, end } = blockRange(rows, of, part)
+      const { graph, uses } = pieceOf(whole, end - start, adds === true)
+      return { instruction, whole, graph: withLocalImages(graph, images), uses, start, end }
+    })
     runs.set(instruction, run)
   }
   return runs

@@ -55,6 +55,8 @@ export interface Graph {
    * the lowering chooses them.
    */
   readonly layouts?: Layouts
+  /** Inputs and outputs that only other segments on this worker use. oneDNN keeps them in the layout that suits this processor. */
+  readonly localImages?: readonly string[]
 }
 
 /** Prefix of the inputs that hold parameters: `param:c1.weight`. */

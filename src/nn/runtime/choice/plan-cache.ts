@@ -26,10 +26,11 @@ export function planKey(graph: Graph, intraOpThreads: number, libraryVersion: st
   const inputs = graph.inputs.map(({ name, shape, dtype }) => [numberOf(name), shape, dtype])
   const nodes = graph.nodes.map(({ id, op, inputs: operands, attrs, shape }) => [op, operands.map(numberOf), attrs, shape, numberOf(id)])
   const outputs = graph.outputs.map(({ value }) => numberOf(value))
+  const localImages = [...graph.inputs, ...graph.outputs].flatMap(({ name }, at) => (graph.localImages?.includes(name) ? [at] : []))
   const { onnxruntime } = installedVersions()
   const machine = [cpus()[0]?.model.trim(), onnxruntime, libraryVersion, intraOpThreads]
   return createHash('sha256')
-    .update(JSON.stringify([machine, inputs, nodes, outputs]))
+    .update(JSON.stringify([machine, inputs, nodes, outputs, ...localImages]))
     .digest('hex')
     .slice(0, 32)
 }

@@ -79,14 +79,14 @@ export class Resources implements Disposable {
     return this.#owned(this.library.binding.part(whole, shape, offsets))
   }
 
-  /** The layout that convolutions prefer for an output image. */
+  /** The layout that convolutions prefer for an output image. It is the same for all executables of a process. */
   imageOrder(shape: readonly number[]): Descriptor {
     return cached(this.#orders, shape.join(' '), () => {
       const [, channels] = shape as [number, number]
       const along = (extent: number): number[] => shape.slice(2).map(() => extent)
       const layouts = { src: this.any(shape), weights: this.any([channels, channels, ...along(1)]), bias: null, dst: this.any(shape) }
       const window = { stride: along(1), dilation: along(0), padding: along(0) }
-      return this.primitive({ kind: 'convolution', training: true, ...layouts, ...window }).query('dst') ?? this.plain(shape)
+      return this.primitive({ kind: 'convolution', training: true, ...layouts, ...window }, {}, 1).query('dst') ?? this.plain(shape)
     })
   }
 

@@ -5,6 +5,7 @@ import { bindBatch } from '../../graph/bind.ts'
 import { GraphBuilder, type Value } from '../../graph/builder.ts'
 import { grad } from '../../graph/grad.ts'
 import { elementCount, type Graph } from '../../graph/graph.ts'
+import { splitGraph } from '../../graph/transforms/segments.ts'
 import { cut } from '../../graph/transforms/cut.ts'
 import type { NumericArray } from '../../../base/memory/dtype.ts'
 import * as nn from '../../index.ts'
@@ -152,6 +153,23 @@ describe.runIf(hasLibrary())('a graph on two backends', () => {
         expectClose(await run(graph, feeds), evaluate(graph, feeds))
       }),
       { numRuns: 15, seed: 7 },
+    )
+  })
+
+  test('random nets, cut anywhere: the results stay the same if the images between the segments keep their layout', async () => {
+    const nets = fc.tuple(fc.array(fc.constantFrom(...layers), { maxLength: 4 }), fc.integer({ min: 2, max: 5 }))
+    await fc.assert(
+      fc.asyncProperty(nets, async ([names, numSegments]) => {
+        const graph = randomNet(['strided', 'residual', ...names], 3)
+        const owners = new Map(graph.nodes.map(({ id }, at) => [id, Math.floor((at * numSegments) / graph.nodes.length)]))
+        const values = {}
+        for (const segment of splitGraph(graph, owners, numSegments).graphs) {
+          const images = [...segment.inputs, ...segment.outputs].filter(({ name, shape }) => name.startsWith('edge:') && shape.length === 4)
+          Object.assign(values, await run({ ...segment, localImages: images.map(({ name }) => name) }, { ...feedsOf(graph), ...values }))
+        }
+        expectClose(values, evaluate(graph, feedsOf(graph)))
+      }),
+      { numRuns: 8, seed: 7 },
     )
   })
 

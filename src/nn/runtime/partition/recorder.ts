@@ -1,7 +1,7 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { cached } from '../../cached.ts'
-import { elementCount, type Graph, type TensorType, valueTypes } from '../../graph/graph.ts'
+import { elementCount, type Graph, type GraphOutput, type TensorType, valueTypes } from '../../graph/graph.ts'
 import { bytesPerElement, type NumericArray } from '../../../base/memory/dtype.ts'
 import type { Precision } from '../choice/driver-plan.ts'
 import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
@@ -29,6 +29,8 @@ export class Recorder {
   readonly #graph: Graph
   /** The bound array of the first output for each value. The value is computed directly into it. */
   readonly #targets = new Map<string, Slot>()
+  /** The bound arrays of the outputs that have a blocked layout. */
+  readonly #blockedTargets = new Map<GraphOutput, Operand>()
   readonly #ones = new Map<number, Slot>()
 
   /** @param graph - A graph with a bound batch size */
@@ -36,9 +38,15 @@ export class Recorder {
     this.resources = resources
     this.#graph = graph
     this.#types = valueTypes(graph)
-    for (const input of graph.inputs) this.define(input.name, boundSlot(`input ${input.name}`, input))
-    for (const { name, value, ...type } of graph.outputs) {
-      if (!this.#targets.has(value)) this.#targets.set(value, boundSlot(`output ${name}`, type))
+    for (const input of graph.inputs) {
+      const [slot, descriptor] = [boundSlot(`input ${input.name}`, input), this.#blockedLayout(input)]
+      if (descriptor === undefined) this.define(input.name, slot)
+      else this.#defineBlocked(input.name, { slot, descriptor })
+    }
+    for (const output of graph.outputs) {
+      const [slot, descriptor] = [boundSlot(`output ${output.name}`, output), this.#blockedLayout(output)]
+      if (descriptor !== undefined) this.#blockedTargets.set(output, { slot, descriptor })
+      else if (!this.#targets.has(output.value)) this.#targets.set(output.value, slot)
     }
   }
 
@@ -107,7 +115,7 @@ export class Recorder {
     if (this.resources.isEqual(this.resources.plain(shape), descriptor)) return this.readPlain(value, shape)
     // A blocked value is converted directly. If the shape differs, it goes through the plain layout first.
     const source = shape.length === type.shape.length ? blocked[0] : undefined
-    const made = this.temporary(descriptor)
+    const made = this.#newBlocked(value, descriptor)
     this.reorder(source ?? this.readPlain(value, shape), made)
     copies.push(made)
     return made
@@ -128,10 +136,9 @@ export class Recorder {
    */
   write(value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
     if (this.resources.isEqual(this.resources.plain(shape), descriptor)) return this.writePlain(value, shape)
-    const operand = this.temporary(descriptor)
-    const stored: Stored = { type: this.#typeOf(value), plain: undefined, blocked: [operand], rounded: [] }
-    this.#values.set(value, stored)
-    if (shape.length !== stored.type.shape.length) this.#unsettled = { value, shape }
+    const operand = this.#newBlocked(value, descriptor)
+    this.#defineBlocked(value, operand)
+    if (shape.length !== this.shapeOf(value).length) this.#unsettled = { value, shape }
     return operand
   }
 
@@ -219,7 +226,7 @@ export class Recorder {
     const own = new Set(nodes.map((node) => node.id))
     const outside = [...new Set(nodes.flatMap((node) => node.inputs))].filter((id) => !own.has(id))
     const usedLater = new Set(this.#graph.nodes.filter((node) => !own.has(node.id)).flatMap((node) => node.inputs))
-    const kept = nodes.filter((node) => usedLater.has(node.id) || this.#targets.has(node.id))
+    const kept = nodes.filter((node) => usedLater.has(node.id) || this.#graph.outputs.some(({ value }) => value === node.id))
     const slots = new Map<string, Slot>()
     for (const id of outside) slots.set(id, this.plainSlot(id))
     for (const { id } of kept) slots.set(`out:${id}`, this.defineNew(id))
@@ -230,9 +237,11 @@ export class Recorder {
 
   /** Adds the copies for outputs that repeat another output or an input, and returns all steps. */
   finish(): readonly Step[] {
-    for (const { name, value, ...type } of this.#graph.outputs) {
-      const from = this.plainSlot(value)
-      if (from.bound !== `output ${name}`) this.copy(from, boundSlot(`output ${name}`, type))
+    for (const output of this.#graph.outputs) {
+      const { name, value } = output
+      const blocked = this.#blockedTargets.get(output)
+      const from = blocked === undefined ? this.plainSlot(value) : this.read(value, blocked.descriptor).slot
+      if (from.bound !== `output ${name}`) this.copy(from, boundSlot(`output ${name}`, output))
     }
     return this.steps
   }
@@ -245,6 +254,25 @@ export class Recorder {
 
   #newPlain(value: string): Slot {
     return this.#targets.get(value) ?? { bytes: bytesOf(this.#typeOf(value)) }
+  }
+
+  #newBlocked(value: string, descriptor: Descriptor): Operand {
+    for (const [output, target] of this.#blockedTargets)
+      if (output.value === value && this.resources.isEqual(target.descriptor, descriptor)) return target
+    return this.temporary(descriptor)
+  }
+
+  #defineBlocked(value: string, operand: Operand): void {
+    this.#values.set(value, { type: this.#typeOf(value), plain: undefined, blocked: [operand], rounded: [] })
+  }
+
+  /** The layout of an input or output, unless it is plain. A layout that pads the channels would not fit into the caller's array. */
+  #blockedLayout(tensor: TensorType & { readonly name: string }): Descriptor | undefined {
+    if (!this.#graph.localImages?.includes(tensor.name)) return undefined
+    const { resources } = this
+    const shape = tensor.shape.map(Number)
+    const order = resources.imageOrder(shape)
+    return resources.bytesOf(order) === bytesOf(tensor) && !resources.isEqual(order, resources.plain(shape)) ? order : undefined
   }
 
   #stored(value: string): Stored {
