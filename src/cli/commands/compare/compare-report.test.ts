@@ -31,6 +31,15 @@ describe('formatComparison', () => {
     expect(formatComparison(results, paths).replaceAll(/\s+/g, ' ')).toMatch(/The winner, bsp on 4 workers .* as fast as bsp on 2 workers/)
   })
 
+  it('shows the bytes of the busiest worker, if there are more than two', () => {
+    const { results } = buildReport([virtual], '')
+    const rows = results.rows.map((row) => ({ ...row, busiestWorkerBytes: 777 }))
+    expect(formatComparison({ ...results, rows }, paths)).toMatch(/busiest worker.* 777 B /s)
+    expect(
+      formatComparison(buildReport([syntheticRecord({ paradigm: 'virtual', threadsPerProcess: 2 })], '').results, paths),
+    ).not.toContain('busiest')
+  })
+
   it('keeps a number and its unit on one line', () => {
     expect(wrapText('bsp (1.20 s) is 1.50 × as fast', 9)).toBe('bsp\n(1.20 s)\nis 1.50 ×\nas fast')
   })

@@ -10,7 +10,8 @@ import { groupCases } from '../../../experiments/compare/verdict/case.ts'
 import { type JudgedCase, judge } from '../../../experiments/compare/verdict/judge.ts'
 import { dimensions, dimensionTitles, type Verdict } from '../../../experiments/compare/verdict/verdict.ts'
 import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../base/text/format.ts'
-import { formatFacts, formatTable } from '../../terminal/table.ts'
+import { type Column, formatFacts, formatTable } from '../../terminal/table.ts'
+import { median } from '../../../base/quantile.ts'
 import { shortPath } from './short-path.ts'
 
 interface TableRow {
@@ -21,6 +22,8 @@ interface TableRow {
   /** The simulated network and the slowed workers. */
   readonly conditions: readonly string[]
   readonly cell: ResultsDocument['cases'][number]['cells'][number]
+  /** The most that one worker sends or receives in a step. */
+  readonly busiestBytes: number
   /** Text that replaces the figures of a run with an injected fault, because such a run is not compared. */
   readonly loss?: string
 }
@@ -58,6 +61,13 @@ function verdictText({ outcome, leaders }: Verdict): string {
   return leaders.length === 2 ? `${outcome}: ${leaders.join(', ')}` : leaders.length === 0 ? outcome : `${outcome} among ${leaders.length}`
 }
 
+/** Shows a server or a root that carries most of the traffic. With two workers, it adds nothing to the sum. */
+const busiestColumn: Column<TableRow> = {
+  title: 'busiest worker',
+  value: ({ cell, busiestBytes }) => (cell.workers > 1 && cell.bytesPerStep ? formatBytes(Math.round(busiestBytes)) : undefined),
+  align: 'right',
+}
+
 function runTable(results: ResultsDocument): string {
   const runs = new Map(results.rows.map((row) => [row.id, row]))
   const rows = results.cases.flatMap(({ workload, rows: numRows, metric, score, cells }) =>
@@ -66,7 +76,17 @@ function runTable(results: ResultsDocument): string {
       const loss = losses.find((one) => one.injected)
       const { metricName = metric.name, network } = runs.get(cell.runs[0] ?? '') ?? {}
       const conditions = [network && networkText(network), cell.slowed].flatMap((text) => text ?? [])
-      return { workload, rows: numRows, metric: metricName, score, conditions, cell, ...(loss ? { loss: lossText(loss) } : {}) }
+      const busiestBytes = median(cell.runs.flatMap((id) => runs.get(id)?.busiestWorkerBytes ?? []))
+      return {
+        busiestBytes,
+        workload,
+        rows: numRows,
+        metric: metricName,
+        score,
+        conditions,
+        cell,
+        ...(loss ? { loss: lossText(loss) } : {}),
+      }
     }),
   )
   const table = formatTable(rows, [
@@ -97,6 +117,7 @@ function runTable(results: ResultsDocument): string {
       value: (row) => (row.cell.workers === 1 ? undefined : row.cell.bytesPerStep && formatBytes(Math.round(row.cell.bytesPerStep.median))),
       align: 'right',
     },
+    ...(rows.some(({ cell }) => cell.workers > 2) ? [busiestColumn] : []),
     { title: 'CPU time', value: (row) => row.cell.cpuSeconds && formatSeconds(row.cell.cpuSeconds.median), align: 'right' },
     { title: 'peak memory', value: (row) => row.cell.peakBytesPerHost && formatBytes(row.cell.peakBytesPerHost.median), align: 'right' },
   ])
