@@ -1,5 +1,6 @@
 /** `tutti plan` and `--system auto` on the command line. */
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { execFileSync } from 'node:child_process'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -30,6 +31,22 @@ it('prints the best systems and a command that runs', async () => {
   expect(ran.exitCode).toBe(0)
 })
 
+it("plans for the user's table and model, and repeats the flags that read it", async () => {
+  const file = join(home, 'my table.csv')
+  await writeFile(
+    file,
+    ['"a,b",c,y,d', ...Array.from({ length: 200 }, (_, n) => [n % 7, n % 5, n % 2 ? 'yes' : 'no', n % 3].join())].join('\n'),
+  )
+  const flags = ['--data', file, '--target', 'y', '--model', 'mlp:8', '--ignore', '"a,b"', '--ignore', 'c', '--workers', '2']
+  const { command, ways } = JSON.parse((await tutti('plan', ...flags, '--json')).stdout)
+  const words = execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+    .trim()
+    .split('\n')
+  expect(words).toEqual(['tutti', 'run', '--system', ways[0].system, ...flags])
+  const ran = await tutti(...words.slice(1), '--steps', '2', '--out', join(home, 'run'), '--json')
+  expect(ran.exitCode).toBe(0)
+})
+
 it('prints one JSON document, whose command includes the network', slow, async () => {
   const { result, warnings } = await withWarnings(() => tutti('plan', ...small, '--network', 'wan', '--json'))
   expect([result.stderr, warnings]).toEqual(['', []])
@@ -53,6 +70,9 @@ it('--planner distributes the layers, and names the system that runs this plan',
 it.each([
   [['plan'], /^tutti: plan: there is nothing to plan — expected --workload/],
   [['plan', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
+  [['plan', ...small, '--data', 'examples/customers.csv'], /--data and --workload exclude each other/],
+  [['plan', ...small, '--target', 'y'], /--target applies only to your own files/],
+  [['plan', '--data', 'examples/customers.csv', '--adapt', '8'], /--adapt: needs a trained model/],
   [['plan', ...small, '--memory', '1GB'], /--memory applies only to real hosts/],
   [['plan', ...small, '--network', 'lam'], /lan/],
   [['plan', ...small, '--planner', 'hyper'], /'--planner <name>': expected hypar/],

@@ -19,5 +19,5 @@ it.skipIf(!canHaveHosts)('finds the limits of the links and of the memory', { ..
   expect(plan.hosts).toMatchObject(hosts.addresses.map((name) => ({ name, workers: 1 })))
   expect(plan.hosts[1].freeBytes).toBeLessThan(1e9)
   expect(plan.reason).toMatch(/2 workers on 2 hosts have links of \S+ Mbit\/s .* 10.77.0.2 has the least free memory/)
-  expect(plan.command).toContain(`--hosts ${list} --workers 2 ${hosts.flags.join(' ')}`)
+  expect(plan.command).toContain(`--hosts ${list} ${hosts.flags.join(' ')} --workers 2`)
 })

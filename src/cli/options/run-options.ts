@@ -325,6 +325,7 @@ export const runOptions: readonly RunOption[] = [
   ...tableOf('Training of networks (overrides the workload):', training),
 ]
 
+const plannedRows = ['data', 'target', 'task', 'split', 'model', 'loss', 'rows'] as const
 const plannedTraining = ['globalBatchSize', 'microBatches', 'intraOpThreads', 'driver', 'backend', 'precision'] as const
 
 /** The flags with which `tutti plan` measures real hosts. */
@@ -333,15 +334,23 @@ export const plannedHosts = ['hosts', 'hostsFrom', 'threadsPerProcess', 'memory'
 /** The settings of `tutti plan`. */
 export type PlanSettings = Pick<
   RunSettings,
-  'workload' | 'rows' | 'workers' | 'fabric' | 'network' | (typeof plannedTraining | typeof plannedHosts)[number]
+  | 'workload'
+  | 'workers'
+  | 'fabric'
+  | 'network'
+  | keyof (typeof fineTuning & typeof reading)
+  | (typeof plannedRows | typeof plannedTraining | typeof plannedHosts)[number]
 >
 
 /** Options of `tutti plan`. */
 export const planOptions: readonly RunOption[] = [
   ...tableOf('What to plan:', {
     workload: { ...rows.workload, doc: 'id of a network from `tutti workloads`' },
-    rows: rows.rows,
+    ...Object.fromEntries(plannedRows.map((name) => [name, rows[name]])),
+    task: taskOfRun,
   }),
+  ...tableOf('Fine-tuning:', fineTuning),
+  ...readingOptions,
   ...tableOf(
     'Workers and fabric:',
     ofTrain({

@@ -10,8 +10,8 @@ import { flagOf } from '../terminal/output.ts'
 export function withTableFlags(text: string): string {
   return text
     .replaceAll(/\b(numeric|categorical|text|ignore): \[((?:'.*?'|\d+)(?:, (?:'.*?'|\d+))*)\]/g, (_, option: string, list: string) => {
-      const names = Array.from(list.matchAll(/'(.*?)'(?=,|$)|\d+/g), ([all, name]) => cell(name ?? all))
-      return `${flagOf(option)} ${shellWord(names.join(','))}`
+      const names = Array.from(list.matchAll(/'(.*?)'(?=,|$)|\d+/g), ([all, name]) => name ?? all)
+      return `${flagOf(option)} ${shellWord(cellsText(names))}`
     })
     .replaceAll(/\bdecimal: '([.,])'/g, (_, point: string) => `${flagOf('decimal')} ${point}`)
     .replaceAll("task: 'classification'", '--task classes')
@@ -31,5 +31,7 @@ export function withTableFlagsIn(thrown: unknown): unknown {
   return thrown instanceof TuttiError && thrown.isUsage ? reworded(thrown, withTableFlags(thrown.message)) : thrown
 }
 
-/** Quotes a name for a comma-separated list, if necessary. */
-const cell = (name: string): string => (/[",]/.test(name) ? `"${name.replaceAll('"', '""')}"` : name)
+/** Joins names into the value of a flag, and quotes those that need it. */
+export function cellsText(names: readonly string[]): string {
+  return names.map((name) => (/[",]|^\s|\s$/.test(name) ? `"${name.replaceAll('"', '""')}"` : name)).join(',')
+}

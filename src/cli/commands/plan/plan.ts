@@ -1,14 +1,15 @@
 import type { Plan, Way } from '../../../run/plan/plan.ts'
 import { choiceOf, isAloneFaster } from '../../../run/plan/choice.ts'
-import { shellWord } from '../../../base/text/shell-word.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { type PlannerName, plannerNames } from '../../../nn/planners/table.ts'
 import { requirePlannable, showMeasuring } from '../../options/chosen-system.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { showLoading } from '../../files/show-loading.ts'
+import { isTrained, refuseFineTuning } from '../run/fine-tune.ts'
+import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions } from '../run/load-workload.ts'
+import { commandFor } from './command-for.ts'
 import { formatBytes, formatCount, formatPercent, formatSeconds } from '../../../base/text/format.ts'
 import { formatLayers } from './layer-plan.ts'
-import { flagOf } from '../../terminal/output.ts'
+import { flagOf, type Output } from '../../terminal/output.ts'
 import { networkText } from '../../options/parse-experiment.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
 import {
@@ -16,6 +17,7 @@ import {
   plannedHosts,
   planOptions,
   type PlanSettings,
+  refuseForListed,
   type RunOption,
   type Settings,
   settingsOf,
@@ -27,6 +29,7 @@ const examples = `
 Examples:
   tutti plan --workload lenet-5/mnist --workers 2
   tutti plan --workload vgg-a-n/cifar10 --workers 4 --network lan
+  tutti plan --data people.csv --target income --model mlp:512,512 --workers 4 --network lan
   tutti plan --workload vgg-a-n/cifar10 --hosts a,b,c
   tutti plan --workload resnet-20/cifar10 --workers 8 --network 5ms:12.5mb --all
   tutti plan --workload vgg-a-n/cifar10 --workers 4 --planner hypar`
@@ -62,19 +65,15 @@ export const addPlan: AddCommand = (program, context) => {
 }
 
 async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags, { output, interrupts }: CommandContext): Promise<void> {
-  if (given.workload === undefined)
-    throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist (tutti workloads lists them)')
   const hostFlags = plannedHosts.filter((name) => given[name] !== undefined).map((name) => (name === 'kit' ? '--no-kit' : flagOf(name)))
   const unread = [...(all ? ['--all'] : []), ...(given.fabric === undefined ? [] : ['--fabric']), ...hostFlags]
   if (planner !== undefined && unread.length > 0)
     throw new ConfigError(`plan: --planner compares no systems — expected it without ${unread.join(' and ')}`)
-  const { findWorkload } = await import('../../../experiments/workloads/index.ts')
-  const { trainSpec, workloadData } = await import('../../../experiments/workloads/run.ts')
+  const { trainSpec } = await import('../../../experiments/workloads/run.ts')
   const { plan } = await import('../../../run/plan/plan.ts')
   const { isOnHosts } = await import('../../../run/plan/placements.ts')
-  const workload = findWorkload(given.workload)
+  const { workload, data } = await loadPlanned(given, output)
   requirePlannable(workload)
-  const data = await showLoading(output, workload.data, (onProgress) => workloadData(workload, given.rows, { onProgress }))
   const { workers = 'auto' as const } = given
   // The batch of the workload may not have a row for every worker.
   const isStarved = workers !== 'auto' && workers > (workload.recipe.globalBatchSize ?? 0) && workers <= data.rows
@@ -101,16 +100,27 @@ async function showPlan(given: PlanSettings, { all = false, planner }: PlanFlags
   const chosen = choiceOf(found)
   const command = chosen && commandFor(chosen.system, found.hosts ? { ...settings, workers: found.workers } : settings)
   output.result({ workload: workload.id, ...settings, command, reason: chosen?.reason, ...found }, () =>
-    formatPlan(found, settings, command, all),
+    formatPlan(found, workload.id, settings, command, all),
   )
 }
 
-/** The command that runs a system with the options that it was planned with. */
-function commandFor(system: string, { network, kit, mpirunArg = [], ...settings }: PlanSettings, systemOptions: object = {}): string {
-  const options = Object.entries({ system, ...settings, ...(network ? { network: networkText(network) } : {}) })
-  const own = Object.entries(systemOptions).map(([name, value]) => `--set ${name}=${String(value)}`)
-  const access = [...(kit === false ? ['--no-kit'] : []), ...mpirunArg.map((arg) => `--mpirun-arg=${shellWord(arg)}`)]
-  return ['tutti run', ...options.map(([name, value]) => `${flagOf(name)} ${shellWord(String(value))}`), ...access, ...own].join(' ')
+/** @throws {ConfigError} unless the flags name either a listed network or the user's rows */
+async function loadPlanned(given: PlanSettings, output: Output): Promise<Loaded> {
+  const { workload: id, data } = given
+  if (id !== undefined && data !== undefined)
+    throw new ConfigError(`plan: --data and --workload exclude each other — expected one of them, got ${data} and ${id}`)
+  if (data === undefined || !isTrained(given.model)) refuseFineTuning(given)
+  if (data !== undefined) {
+    // Without hosts, the workers are imagined, so they cannot read the rows.
+    const { workers: _workers, fabric: _fabric, network: _network, ...reading } = given
+    return loadOwn({ model: defaultModelOf(given), ...reading }, undefined, output)
+  }
+  if (id === undefined)
+    throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist, or --data with your own file')
+  refuseForListed('plan', given, ownOptions)
+  const workload = (await import('../../../experiments/workloads/index.ts')).findWorkload(id)
+  requirePlannable(workload)
+  return loadListed(workload, given, output)
 }
 
 /** The number of systems in each table, unless `--all` is given. */
@@ -135,12 +145,13 @@ const hostColumns: readonly Column<NonNullable<Plan['hosts']>[number]>[] = [
 
 function formatPlan(
   plan: Plan,
+  workload: string,
   { network, threadsPerProcess, ...settings }: PlanSettings,
   command: string | undefined,
   all: boolean,
 ): string {
   const { workers, alone, ways, others, leftOut, hosts } = plan
-  const { workload, globalBatchSize } = settings
+  const { globalBatchSize } = settings
   const most = all ? undefined : shownWays
   const imagined = network ? `${workers} machines like this one, linked by ${networkText(network)}` : `${workers} threads of this machine`
   const place = hosts ? `${workers} workers of these hosts` : imagined

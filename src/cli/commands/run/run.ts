@@ -2,10 +2,9 @@ import { join, resolve } from 'node:path'
 import type { RunEvent } from '../../../run/options/events.ts'
 import { defaultSystem } from '../../../systems/default-system.ts'
 import { automatic } from '../../../run/options/spec.ts'
-import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
-import type { AnyWorkload, Workload } from '../../../experiments/workloads/workload.ts'
+import { ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
+import type { Workload } from '../../../experiments/workloads/workload.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
-import type { Dataset } from '../../../data/dataset.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile, readRun, readSummary, RunFolder } from '../../../engine/records/run-folder.ts'
@@ -22,20 +21,17 @@ import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { readSettings } from '../../options/config-file.ts'
 import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { checkEarly, noteAssumptions, pathOfTable, readFeatures, withTestRows } from '../../files/load-data.ts'
-import { showLoading } from '../../files/show-loading.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
-import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
-import { modelOf, ownWorkloadId } from './model-flag.ts'
+import { isTrained, refuseFineTuning } from './fine-tune.ts'
+import { ownWorkloadId } from './model-flag.ts'
 import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import type { Section } from '../fit/fit-report.ts'
 import { RunDisplay } from './run-display.ts'
 import {
   addOptions,
   isTextTask,
-  readingOptions,
   refuseForListed,
   type RunSettings,
   runOptions,
@@ -53,11 +49,10 @@ import { hasSettings, recallSettings, rememberSettings } from './saved-settings.
 import { withWhatIsSaved } from './what-is-saved.ts'
 import { runStandby } from './standby.ts'
 import { usesMpi } from '../../../fabric/launch.ts'
-import { warningText } from '../../../estimators/trust/warning.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
 import { fabricOf, choosesOnHosts } from '../../../fabric/host-choice.ts'
-import { loadTranslator } from './text-pairs.ts'
+import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions, type WorkloadCheck } from './load-workload.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -171,7 +166,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   using clock = showStages(context)
   clock.enter('read')
   const { workload, data, model } = await (listed
-    ? loadListed(api, listed, settings, output, checkRoom)
+    ? loadListed(listed, settings, output, checkRoom)
     : loadOwn(settings, system, output, checkRoom))
   clock.enter('prepare')
   const options = listedOptions ?? workloadOptions(settings, workload)
@@ -266,11 +261,6 @@ function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, 
 }
 
 type Api = Awaited<ReturnType<typeof apiLayer>>
-/** `model` replaces `--model` in the saved settings. */
-type Loaded = { readonly workload: AnyWorkload; readonly data: Dataset; readonly model?: string }
-
-/** Checks whether a workload fits into memory with `factor` times the rows of `sample`. @throws {MemoryError} if not */
-type WorkloadCheck = (workload: AnyWorkload, sample: Dataset, factor: number) => Promise<void>
 
 /** The workload of `--environment`, of `--workload` or of the system. @throws {ConfigError} for flags that it does not accept */
 async function namedWorkload(api: Api, settings: RunSettings, system: AnySystem | undefined): Promise<Workload> {
@@ -281,43 +271,11 @@ async function namedWorkload(api: Api, settings: RunSettings, system: AnySystem 
   return workload
 }
 
-/** Loads the dataset of `--workload`. */
-async function loadListed(api: Api, workload: Workload, { rows }: RunSettings, output: Output, check: WorkloadCheck): Promise<Loaded> {
-  const readFirst = (first: number) => api.workloadData(workload, first, { offline: true })
-  await checkEarly(() => rows, readFirst, check.bind(undefined, workload))
-  return { workload, data: await showLoading(output, workload.data, (onProgress) => api.workloadData(workload, rows, { onProgress })) }
-}
-
-/** Reads the file of `--data`, and makes a workload from it and `--model`. */
-async function loadOwn(settings: RunSettings, system: AnySystem | undefined, output: Output, check: WorkloadCheck): Promise<Loaded> {
-  if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
-  if (isTextTask(settings)) return loadTranslator(settings, system, output)
-  const { data: path = '', seed } = settings
-  const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')
-  const { askedLoss, withSeveralTargets } = await import('../../files/rows-for-model.ts')
-  const options = { id: ownWorkloadId(settings), model: await modelOf(settings.model), seed, system }
-  const workloadOf = async (rows: Dataset) =>
-    tableWorkload(await withTestRows(rows, settings), { ...options, loss: askedLoss(settings, rows) })
-  const unlabelled = learnsFromUnlabelled(system) ? 'keep' : 'drop'
-  const fixesColumns = typeof options.model !== 'string'
-  const targets = await withSeveralTargets(await pathOfTable(path, settings, output), settings)
-  const reading = { ...targets, unlabelled, fixesColumns, readBy: settings, usedColumns: [] } as const
-  const read = await readFeatures(path, reading, output, async (sample, factor) => {
-    const { workload, data } = await workloadOf(sample)
-    return check(workload, data, factor)
-  })
-  const { workload, data } = await workloadOf(read)
-  await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
-  const { extremeValueWarnings } = await import('../../../estimators/trust/extreme-values.ts')
-  for (const warning of extremeValueWarnings(read)) output.note(warningText(warning))
-  return { workload, data }
-}
-
 /** Loads the workload and the rows of a finished run. */
 export async function loadAgain(settings: RunSettings, system: AnySystem, output: Output): Promise<Loaded> {
-  const [api, noCheck] = [await apiLayer(), () => Promise.resolve()]
-  if (settings.data === undefined) return loadListed(api, api.findWorkload(settings.workload ?? homeOf(system)), settings, output, noCheck)
-  return loadOwn(settings, system, output, noCheck)
+  const api = await apiLayer()
+  if (settings.data === undefined) return loadListed(api.findWorkload(settings.workload ?? homeOf(system)), settings, output)
+  return loadOwn(settings, system, output)
 }
 
 /** The system of `--system`, unless tutti chooses it. */
@@ -345,11 +303,8 @@ async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSetti
       `run: --${one} and --${other} exclude each other — expected --${one} or --${other}, got ${settings[one]} and ${settings[other]}`,
     )
   if (data === undefined || settings.group !== undefined) return settings
-  const model = isTextTask(settings) ? ownDefaults.translator.name : defaultModelFor(await namedSystem(settings), settings.optimizer)
-  return { model, ...settings }
+  return { model: defaultModelOf(settings, await namedSystem(settings)), ...settings }
 }
-
-const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss'].includes(name)), ...readingOptions]
 
 /** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */
 function stepIn(dir: string): number {
