@@ -3,12 +3,13 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, vi } from 'vitest'
-import { readRun } from '../../dist/index.js'
+import { readRun, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { like } from './like.ts'
 import { experiments, runs } from './programs/0.4.0/runs.ts'
+import { agentSpec } from './programs/0.4.0/agent.ts'
 import { systemRuns } from './programs/0.4.0/systems.ts'
 
 const folder = fileURLToPath(new URL('./0.4.0/', import.meta.url))
@@ -53,6 +54,12 @@ it.each(systemRuns)('%s continues from its checkpoint, to about the score of the
   // The items of mf-nomad take other routes, so its error may be lower.
   if (system === 'mf-nomad') expect(summary.finalMetric! / finalMetric).toBeLessThan(1.05)
   else expect(summary.finalMetric! / finalMetric).toBeCloseTo(1, 1)
+})
+
+it('rl-gorila continues with the defaults of the release, which did not depend on the workers', slow, async () => {
+  const { summary, config } = await train({ ...agentSpec, until: { steps: 200 }, resume: copyOf('checkpoints/rl-gorila') })
+  expect(summary).toMatchObject({ status: 'done', steps: 200, resumedAt: 104 })
+  expect(config.systemOptions).toMatchObject({ capacity: 50_000, explorationSteps: 10_000 })
 })
 
 it('a resumed comparison keeps its runs, and the fields of its results', async () => {

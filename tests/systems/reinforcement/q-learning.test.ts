@@ -91,12 +91,6 @@ describe('rl-gorila', () => {
     expect((await learn('rl-gorila', 5, 16, options)).config.systemOptions).toMatchObject(expected)
   })
 
-  it('resumes a run with the undivided defaults of 0.4.0', slow, async () => {
-    const [out, former] = [join(folder, 'undivided'), { capacity: 50_000, explorationSteps: 10_000 }]
-    await learn('rl-gorila', 3, 100, former, { out })
-    expect((await learn('rl-gorila', 3, 200, {}, { out, resume: out })).config.systemOptions).toMatchObject(former)
-  })
-
   it('learns the same with one shard and with three', slow, async () => {
     // Random numbers depend on the rank, so these options leave nothing to chance.
     const fixed = { firstEpsilon: 0, lastEpsilon: 0, start: 1, capacity: 1, trainEvery: 1 }
