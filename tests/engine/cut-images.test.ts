@@ -12,7 +12,7 @@ const images = data.fromArrays({
 })
 
 const model = nn.model('images', { image: [1, 8, 8] }, ({ image }) => {
-  const block = (maps) => nn.relu(nn.conv2d(maps, 32, 3, { padding: 1 }))
+  const block = (maps: typeof image) => nn.relu(nn.conv2d(maps, 32, 3, { padding: 1 }))
   const pooled = nn.maxPool(block(block(image)), 2)
   return nn.dense(nn.relu(nn.dense(nn.flatten(block(block(pooled))), 16)), 3)
 })
