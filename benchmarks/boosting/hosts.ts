@@ -1,6 +1,6 @@
 /** Boosting on two emulated hosts with one core each, against one host and against distributed LightGBM and XGBoost. */
 import { execFile, execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync } from 'node:fs'
+import { linkSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
@@ -27,10 +27,12 @@ interface Setting extends Pick<BenchContext, 'dir' | 'signal'> {
 }
 
 const oneHost = 'tutti on one host'
+const halves = 'two separate fits of half the rows'
 const sides: Readonly<Record<string, (setting: Setting) => Promise<Fit>>> = {
   tutti: (setting) =>
     withTutti(setting, ['--hosts', setting.hosts.addresses.map((address) => `${address}:1`).join(), ...setting.hosts.flags]),
   [oneHost]: (setting) => withTutti(setting, ['--workers', '1']),
+  [halves]: withHalves,
   LightGBM: (setting) => withLibrary(setting, 'LightGBM'),
   XGBoost: (setting) => withLibrary(setting, 'XGBoost'),
 }
@@ -45,6 +47,7 @@ export async function* run({ dir, signal, quick, rounds = quick ? 1 : 3, log }: 
   const table = join(hosts.shared, 'table')
   mkdirSync(table)
   execFileSync(python, [join(dir, 'peers/hosts.py'), 'table', table, `${rows}`])
+  linkHalves(table)
   const names = Object.keys(sides)
   const outcomes = new Map(names.map((name): [string, Outcome[]] => [name, []]))
   for (let round = 0; round < rounds; round++)
@@ -61,7 +64,7 @@ export async function* run({ dir, signal, quick, rounds = quick ? 1 : 3, log }: 
 function* rowsOf(size: string, peerName: string, ours: readonly Outcome[], theirs: readonly Outcome[]): Generator<BenchRow> {
   const note = `accuracy ${ours[0]!.accuracy.toFixed(4)} / ${theirs[0]!.accuracy.toFixed(4)}`
   for (const [key, title, unit] of figures) {
-    if (key === 'megabytes' && peerName === oneHost) continue
+    if (key === 'megabytes' && [oneHost, halves].includes(peerName)) continue
     const ratios = theirs.map((outcome, round) => outcome[key] / ours[round]![key])
     const medians = { ours: median(ours.map((outcome) => outcome[key])), peer: median(theirs.map((outcome) => outcome[key])) }
     yield { case: `${size}, ${title}`, unit, peerName, ...medians, ratio: median(ratios), spread: relativeSpread(ratios), note }
@@ -80,14 +83,31 @@ async function runOn({ hosts, signal }: Setting, host: number, command: readonly
   return (await promisify(execFile)(program, args, { signal, maxBuffer: 2 ** 26 })).stdout
 }
 
-async function withTutti(setting: Setting, workers: readonly string[]): Promise<Fit> {
+async function withTutti(setting: Setting, workers: readonly string[], host = 0): Promise<Fit> {
   const { dir, hosts, table, trees } = setting
-  const out = join(hosts.shared, 'run')
+  const out = join(hosts.shared, `run-${host}`)
   const command = [process.execPath, join(dir, '../../dist/cli/main.js'), 'fit', table, '--target', 'label', ...workers]
   const estimator = ['--estimator', 'hist-gradient-boosting', '--set', 'early-stopping=false', '--set', `max-iter=${trees}`]
-  const printed = await runOn(setting, 0, [...command, ...estimator, '--no-refit', '--force', '--json', '--out', out])
+  const printed = await runOn(setting, host, [...command, ...estimator, '--no-refit', '--force', '--json', '--out', out])
   const { trainSeconds } = JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8')) as Fit
   return { trainSeconds, accuracy: (JSON.parse(printed) as Fit).accuracy }
+}
+
+const halfOf = (table: string, host: number): string => `${table}-${host}`
+
+function linkHalves(table: string): void {
+  for (const [at, part] of readdirSync(table).entries()) {
+    const half = halfOf(table, at % 2)
+    mkdirSync(half, { recursive: true })
+    linkSync(join(table, part), join(half, part))
+  }
+}
+
+/** Both hosts work at once and send nothing. This shows how much the second core of this machine can add. */
+async function withHalves(setting: Setting): Promise<Fit> {
+  const fitOn = (host: number) => withTutti({ ...setting, table: halfOf(setting.table, host) }, ['--workers', '1'], host)
+  const [first, second] = await Promise.all([fitOn(0), fitOn(1)])
+  return first.trainSeconds > second.trainSeconds ? first : second
 }
 
 /** Each fit gets another port, because a closed one stays blocked for a minute. */
