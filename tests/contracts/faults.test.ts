@@ -170,6 +170,11 @@ describe('a worker that fails', () => {
     await expect.poll(() => pids.filter(isAlive), { timeout: 20_000 }).toEqual([])
   })
 
+  it.skipIf(!mpi)('the user may give parameters of MPI that tutti also sets', { ...slow, timeout: 40_000 }, async () => {
+    const mpirunArgs = ['--mca', 'mpi_yield_when_idle', '1', '-mca', 'oob_tcp_keepalive_probes', '9']
+    expect((await run({ fabric: 'mpi', workers: 2, mpirunArgs })).result.error).toBeUndefined()
+  })
+
   it.skipIf(!mpi).each([
     ['a flag that mpirun rejects', ['--no-such-flag']],
     ['a setting that MPI rejects', ['--mca', 'pml', 'unknown']],

@@ -36,7 +36,7 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
     TUTTI_MPI_ENTRY: entry,
     TUTTI_MPI_LIFELINE: JSON.stringify(lifeline),
   }
-  const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs), ...extraArgs]
+  const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs)]
   const set = (parameter: string, seconds: number): void => {
     if (flags.includes(parameter)) flags[flags.indexOf(parameter) + 1] = String(seconds)
   }
@@ -45,10 +45,16 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   // A daemon without workers has no lifeline. If it is cut off, keepalive ends it, after the silence limit.
   if (lifeline !== undefined) set('oob_tcp_keepalive_time', lifeline.silentMs / 1000)
   if (lifeline?.watchesLinks) set('oob_tcp_keepalive_intvl', 1)
-  return spawn('mpirun', [...flags, '/bin/sh', '-c', shellScript, 'sh', '--module', module], {
+  return spawn('mpirun', [...overridden(flags, extraArgs), '/bin/sh', '-c', shellScript, 'sh', '--module', module], {
     env: { ...env, ...variables },
     detached: true,
   })
+}
+
+/** mpirun rejects a parameter that is given twice, so the user's value replaces ours. */
+function overridden(flags: readonly string[], extraArgs: readonly string[]): string[] {
+  const startsReplaced = (at: number): boolean => flags[at] === '--mca' && extraArgs.includes(flags[at + 1]!)
+  return [...flags.filter((_, at) => ![at, at - 1, at - 2].some(startsReplaced)), ...extraArgs]
 }
 
 /** Options of mpirun that control the placement of processes. */
