@@ -3,7 +3,7 @@ import type { PathUse } from '../files/declared-paths.ts'
 import { parseBoolean, parseCount, parseNotNegative, parseNumber, parseOneOf, parseWhole } from '../terminal/parse.ts'
 
 /** Describes a flag. Its help, default and parser come from the declaration of the library option, unless they are given here. */
-interface FlagSpec {
+export interface FlagSpec {
   /** The name of the library option, if it differs from that of the flag. */
   readonly of?: string
   /** The placeholder for the value in the help. */

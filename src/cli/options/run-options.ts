@@ -70,7 +70,7 @@ function parsePortRange(text: string): string {
   return text
 }
 
-const ofTrain = flagsOf<TrainSpec>(trainSpec)
+export const ofTrain = flagsOf<TrainSpec>(trainSpec)
 
 const rows = {
   system: {
@@ -184,8 +184,8 @@ const reading = {
 } as const
 
 const ofWorkload = 'set by the workload'
-const networks = 'lan, 10gbit, 100mbit, wan, or DELAY:BYTES_PER_SECOND such as 5ms:12.5mb'
-const fabric = { value: 'name', takes: fabricNames.join(', '), parse: parseOneOf(fabricNames) } as const
+export const networks = 'lan, 10gbit, 100mbit, wan, or DELAY:BYTES_PER_SECOND such as 5ms:12.5mb'
+export const fabric = { value: 'name', takes: fabricNames.join(', '), parse: parseOneOf(fabricNames) } as const
 
 const spreading = ofTrain({
   fabric,
@@ -266,7 +266,7 @@ const training = ofTrain({
 })
 
 /** Only `tutti run` accepts the task `text`. Readers never get it, so `RunSettings` lacks it; test for it with {@link isTextTask}. */
-const taskOfRun = {
+export const taskOfRun = {
   value: 'classes|values|text',
   doc: 'type of the target; with text, the model learns to write it (default: values if it has many different numbers)',
   parse: parseOneOf(['classes', 'values', 'text']),
@@ -323,49 +323,6 @@ export const runOptions: readonly RunOption[] = [
   ...tableOf('Workers and fabric:', spreading),
   ...tableOf('When to stop:', budget),
   ...tableOf('Training of networks (overrides the workload):', training),
-]
-
-const plannedRows = ['data', 'target', 'task', 'split', 'model', 'loss', 'rows'] as const
-const plannedTraining = ['globalBatchSize', 'microBatches', 'intraOpThreads', 'driver', 'backend', 'precision'] as const
-
-/** The flags with which `tutti plan` measures real hosts. */
-export const plannedHosts = ['hosts', 'hostsFrom', 'threadsPerProcess', 'memory', 'ports', 'kit', 'mpirunArg'] as const
-
-/** The settings of `tutti plan`. */
-export type PlanSettings = Pick<
-  RunSettings,
-  | 'workload'
-  | 'workers'
-  | 'fabric'
-  | 'network'
-  | keyof (typeof fineTuning & typeof reading)
-  | (typeof plannedRows | typeof plannedTraining | typeof plannedHosts)[number]
->
-
-/** Options of `tutti plan`. */
-export const planOptions: readonly RunOption[] = [
-  ...tableOf('What to plan:', {
-    workload: { ...rows.workload, doc: 'id of a network from `tutti workloads`' },
-    ...Object.fromEntries(plannedRows.map((name) => [name, rows[name]])),
-    task: taskOfRun,
-  }),
-  ...tableOf('Fine-tuning:', fineTuning),
-  ...readingOptions,
-  ...tableOf(
-    'Workers and fabric:',
-    ofTrain({
-      workers: {
-        doc: 'number of workers; auto means the slots of the hosts, or the cores of this machine, but at least 2 (default: auto)',
-      },
-      network: {
-        ...spreading.network,
-        doc: `plan for one worker per machine, with this network: ${networks} (default: threads on this machine)`,
-      },
-      fabric: { ...fabric, doc: `list only systems that run on this fabric: ${fabricNames.join(', ')}` },
-    }),
-  ),
-  ...tableOf('Real hosts, which are measured:', Object.fromEntries(plannedHosts.map((name) => [name, spreading[name]]))),
-  ...tableOf('Training (overrides the workload):', Object.fromEntries(plannedTraining.map((name) => [name, training[name]]))),
 ]
 
 /** Adds the options to a command, under their headings. */

@@ -1,6 +1,6 @@
 import { shellWord } from '../../../base/text/shell-word.ts'
 import { networkText } from '../../options/parse-experiment.ts'
-import { planOptions, type PlanSettings } from '../../options/run-options.ts'
+import { planOptions, type PlanSettings } from './plan-options.ts'
 import { cellsText } from '../../options/table-flags.ts'
 import { flagOf } from '../../terminal/output.ts'
 

@@ -6,22 +6,14 @@ import { requirePlannable, showMeasuring } from '../../options/chosen-system.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { isTrained, refuseFineTuning } from '../run/fine-tune.ts'
 import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions } from '../run/load-workload.ts'
+import { plannedHosts, planOptions, type PlanSettings } from './plan-options.ts'
 import { commandFor } from './command-for.ts'
 import { formatBytes, formatCount, formatPercent, formatSeconds } from '../../../base/text/format.ts'
 import { formatLayers } from './layer-plan.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
 import { networkText } from '../../options/parse-experiment.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
-import {
-  addOptions,
-  plannedHosts,
-  planOptions,
-  type PlanSettings,
-  refuseForListed,
-  type RunOption,
-  type Settings,
-  settingsOf,
-} from '../../options/run-options.ts'
+import { addOptions, refuseForListed, type RunOption, type Settings, settingsOf } from '../../options/run-options.ts'
 import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 
