@@ -62,7 +62,8 @@ const programs = {
   api: ['index.js'],
   ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],
   supervisor: ['run/tasks/supervisor-thread.js'],
-  lifeline: ['fabric/mpi/lifeline-thread.js'],
+  lifeline: ['fabric/mpi/lifeline-thread.js', 'fabric/hosts/host-probe.js'],
+  crew: ['run/tasks/mpi-crew.js', 'fabric/mpi/launch-mpi.js'],
 }
 
 /** Files that define a system or a task with `module: import.meta.url`. Workers load them by that URL. */
@@ -120,7 +121,9 @@ function fileByPrograms(programs, begins) {
       return [name, seen]
     })
     const names = loaded.flatMap(([name, files]) => (files.has(id) ? [name] : []))
-    return begins.has(id) || names.length === 0 ? null : names.join('-')
+    // The crew loads the files of the ranks whole, because more files would slow the start of every worker.
+    const file = names.filter((name) => name !== 'crew' || !names.includes('ranks')).join('-')
+    return begins.has(id) || file === '' ? null : file
   }
 }
 
@@ -144,7 +147,7 @@ export async function bundle(dist) {
       checks: { ineffectiveDynamicImport: false },
     })
     const codeIn = (folders) => code.map(compiledName).filter((name) => folders.test(name))
-    const tasks = ['run/tasks/task-thread.js', 'data/splits/split-runner.js', ...codeIn(/^data|study/)]
+    const tasks = ['run/tasks/task-thread.js', 'data/splits/split-runner.js', ...codeIn(/^data|study|free-on-hosts/)]
     const groups = [{ name: fileByPrograms({ ...programs, code: codeIn(/^systems/), tasks }, begins), debugName: 'programs' }]
     const { output } = await joined.generate({
       format: 'esm',

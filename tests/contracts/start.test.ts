@@ -1,6 +1,6 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { loadScript } from '../../dist/code-cache.js'
@@ -30,6 +30,22 @@ it('the build leaves an intact code cache for each large file', async () => {
 it('the processes of the tests load bytecode, although they have other flags for V8', () => {
   const name = readdirSync(join(dist, 'shared')).find((each) => each.endsWith('.script.js'))!
   expect(loadScript(pathToFileURL(join(dist, 'shared', name))).cachedDataRejected).toBe(false)
+})
+
+/** The size of a module with all files that it always loads. */
+function loadedBytes(entry: string): number {
+  const files = new Set([entry])
+  for (const file of files)
+    for (const [, path] of readFileSync(file, 'utf8').matchAll(/(?:^import (?:.* from )?|\$runScript\(new URL\()["'](\.[^"']+)/gm))
+      files.add(join(dirname(file), path!))
+  return [...files].reduce((sum, file) => sum + statSync(file).size, 0)
+}
+
+it.each([
+  ['fabric/hosts/host-probe.js', 0.05],
+  ['run/launch/free-on-hosts.js', 0.3],
+])('%s loads at most %d of the package, because each job on other hosts waits for it', (file, share) => {
+  expect(loadedBytes(join(dist, file))).toBeLessThan(share * loadedBytes(join(dist, 'index.js')))
 })
 
 it('a run starts its thread before planning, and the next run uses it if planning fails', async () => {
