@@ -2,7 +2,7 @@
  * Temporary files for rows that are not kept in memory. A scratch file is unlinked as soon as it is open, so the system frees it
  * when the process ends, even after `kill -9`.
  */
-import { closeSync, ftruncateSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
+import { close, closeSync, ftruncateSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MemoryError } from '../../base/errors.ts'
@@ -90,9 +90,19 @@ export class ScratchFile {
   }
 
   close(): void {
-    if (!unused.unregister(this)) return
+    if (this.#forget()) closeSync(this.ref.fd)
+  }
+
+  /** Closes the file on another thread, because the system may need seconds to free its gigabytes. */
+  closeInBackground(): void {
+    if (this.#forget()) close(this.ref.fd, () => {})
+  }
+
+  /** @returns whether the file was still open */
+  #forget(): boolean {
+    if (!unused.unregister(this)) return false
     made.delete(this.ref.name)
-    closeSync(this.ref.fd)
+    return true
   }
 }
 

@@ -100,7 +100,7 @@ export class SplitStore {
   }
 
   free(batch: string): void {
-    for (const file of this.#shelves.get(batch)?.files.values() ?? []) file?.close()
+    for (const file of this.#shelves.get(batch)?.files.values() ?? []) file?.closeInBackground()
     this.#shelves.delete(batch)
   }
 
