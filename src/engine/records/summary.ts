@@ -37,7 +37,8 @@ export interface RunRow
     Omit<ComparisonFacts, 'key'>,
     Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
     Pick<RunConfig, 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess'>,
-    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores' | 'slowdown' | 'worstClients'>,
+    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'worstClients'>,
+    Pick<RunSummary, 'idleCores' | 'slowdown' | 'hasTimedOperations'>,
     Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'>,
     Pick<RunSummary, 'finalMetric' | 'finalLoss' | 'bleu'> {
   readonly hosts: number
@@ -124,7 +125,7 @@ export function summarizeRun(record: RunRecord): RunRow {
     ...present({ stepCheck: stepCheck(record) }),
     ...actingOf(record),
     ...compared,
-    ...pick(summary, 'slowdown', 'worstClients'),
+    ...pick(summary, 'slowdown', 'hasTimedOperations', 'worstClients'),
     ...present({ inPasses: config.options['inPasses'] as boolean | undefined, otherSeconds: record.ranks[0]?.otherSeconds }),
     ...(record.ranks.length > 0 && { warmStepSeconds: warmStepSeconds(record), queuedShare: queuedShare(record) }),
   }

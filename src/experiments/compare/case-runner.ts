@@ -4,9 +4,12 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, TuttiError } from '../../base/errors.ts'
+import { replaceFile } from '../../base/files/replace-file.ts'
+import { readText } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
 import { rankLoss } from '../../engine/records/run-outcome.ts'
+import { summarizeRun } from '../../engine/records/summary.ts'
 import { rewritten } from '../workloads/run.ts'
 import { dueFaults } from './case-faults.ts'
 import type { CompareProgress } from './compare.ts'
@@ -15,6 +18,7 @@ import { MachineWatch } from './quiet-machine.ts'
 import { runCase } from './run-case.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import { StoredRuns } from './stored-runs.ts'
+import { isNoisy } from './verdict/warnings.ts'
 
 /** The rules of a comparison that are not part of its spec. */
 export interface Discipline {
@@ -94,14 +98,25 @@ export class CaseRunner {
     const folder = this.#stored?.folderFor(facts.key, name)
     const dir = this.#rules.isSuite && !one.faults ? undefined : folder
     const onStart = (pid?: number) => tell({ type: 'begin', ...present({ pid }) })
+    const timings = this.#rules.wantsQuiet ? planned.timings : undefined
+    const before = timings && readText(timings)
     const [run, state] = await this.#machine.around(() => runCase(planned, { dir, signal, onStart, onEvent: tell }), signal)
     // A stopped run gets no key, so it starts again. Its time would not be comparable if it were resumed.
     const { key, ...others } = facts
     const isWhole = run.summary.status === 'done' || (run.summary.status === 'failed' && signal?.aborted !== true)
     const comparison = { ...(isWhole && { key }), ...others, ...present({ commit: this.#commit }) }
     const config = { ...run.config, options: { ...run.config.options, comparison, ...present({ reach }) } }
-    return rewritten({ ...run, config, summary: { ...run.summary, ...state } }, folder)
+    const hasTimedOperations = timings !== undefined && readText(timings) !== before
+    const record = { ...run, config, summary: { ...run.summary, ...state, ...(hasTimedOperations && { hasTimedOperations }) } }
+    // Later runs would use the slowed timings, and would not count as noisy.
+    if (hasTimedOperations && isNoisy(summarizeRun(record))) restore(timings, before)
+    return rewritten(record, folder)
   }
+}
+
+function restore(file: string, text: string | undefined): void {
+  if (text === undefined) rmSync(file, { force: true })
+  else replaceFile(file, new TextEncoder().encode(text))
 }
 
 const skipped = (reason: string): Outcome => ({ type: 'skipped', reason })

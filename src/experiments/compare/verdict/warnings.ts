@@ -10,8 +10,8 @@ export const mostSlowdown = 1.15
 /** Whether other programs took more than half a core from the workers of a run, or the machine was slowed. */
 export function isNoisy(run: RunRow): boolean {
   const { idleCores = run.cores, slowdown = 1, paradigm } = run
-  // On `virtual`, networks have fixed costs, but most classical systems are timed.
-  if (paradigm === 'virtual') return isClassical(run) && (idleCores < 0.5 || slowdown > mostSlowdown)
+  // On `virtual`, most classical systems are timed, but most networks have fixed or stored costs.
+  if (paradigm === 'virtual') return (run.hasTimedOperations ?? isClassical(run)) && (idleCores < 0.5 || slowdown > mostSlowdown)
   return slowdown > mostSlowdown || idleCores < Math.min(run.ranksPerHost, run.cores) - 0.5
 }
 
