@@ -102,8 +102,8 @@ export class FitDisplay implements WorkflowListener, Disposable {
   }
 
   onNote(text: string): void {
-    // Notes come after the work of a stage.
-    this.close()
+    // Notes come after the work of a stage, except for the warning that the second fit of a search will be late.
+    if (this.stage !== 'refit' || this.#run) this.close()
     this.#context.output.note(text)
   }
 
