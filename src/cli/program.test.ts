@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -105,6 +105,13 @@ describe('with files of the user', () => {
     await writeFile(join(home, name), text)
     return join(home, name)
   }
+
+  it('runs the benchmark jobs under its former name', async () => {
+    await mkdir(join(home, 'benchmarks/jobs'), { recursive: true })
+    await write('benchmarks/jobs/main.ts', "export function* run({ log }) { log('whole jobs') }")
+    using _ = vi.spyOn(process, 'cwd').mockReturnValue(home)
+    expect(await tutti('bench', 'fit')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('whole jobs') })
+  })
 
   it('runs a benchmark file and states ratio, spread and machine', async () => {
     const file = await write(

@@ -45,6 +45,10 @@ describe('tutti predict with a model that reads texts', () => {
       expect(await predictions(...args, '--workers', '2')).toEqual(await predictions(...args))
   })
 
+  it('embeds on MPI as in one thread', slow, async () => {
+    expect(await predictions(bert, lines, lines, '--fabric', 'mpi', '--workers', '2')).toEqual(await predictions(bert, lines, lines))
+  })
+
   it('writes one column for each dimension, and keeps the order of rows across blocks', async () => {
     const rows = reviews(600)
     const [input, output] = [file('reviews.csv', `id,text\n${rows.map(({ id, text }) => `${id},${text}\n`).join('')}`), file('out.csv', '')]

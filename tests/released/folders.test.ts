@@ -1,6 +1,6 @@
 /** The interrupted runs, the comparison and the suite that 0.4.0 wrote can be continued. */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, vi } from 'vitest'
 import { readRun, train } from '../../dist/index.js'
@@ -11,6 +11,7 @@ import { like } from './like.ts'
 import { experiments, runs } from './programs/0.4.0/runs.ts'
 import { agentSpec } from './programs/0.4.0/agent.ts'
 import { systemRuns } from './programs/0.4.0/systems.ts'
+import { tutti as tuttiIn } from './record.ts'
 
 const folder = fileURLToPath(new URL('./0.4.0/', import.meta.url))
 const scratch = tempFolder('released')
@@ -45,6 +46,15 @@ it.each(Object.entries(runs))('%s resumes, and learns what the release learns', 
   // The gradients of asp arrive in any order.
   if (name === 'asp') expect(Math.hypot(...values.map((value, at) => value - learned[at]))).toBeLessThan(0.3)
   else expect(values).toEqual(like(learned, 3))
+})
+
+it('tutti fit resumes on rows from the disk, and scores the rows that the release held out', slow, async () => {
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
+  const out = copyOf('interrupted/held-out')
+  cpSync(join(folder, '../0.3.0/customers.csv'), join(scratch, 'customers.csv'))
+  const { steps } = readRun(out).summary
+  expect(await tuttiIn(`fit --resume ${basename(out)} --json`, scratch)).toMatchObject(json(folder, 'held-out.json'))
+  expect(readRun(out).summary).toMatchObject({ status: 'done', resumedAt: steps })
 })
 
 it.each(systemRuns)('%s continues from its checkpoint, to about the score of the release', slow, async (system, run) => {
