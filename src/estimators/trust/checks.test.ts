@@ -112,6 +112,12 @@ describe('new rows', () => {
     expect(driftWarnings(profile, later(change, length))).toMatchObject([{ code: 'drift', message: expect.stringContaining(text) }])
   })
 
+  it('are reported for their gaps, and not for their values, if only the training rows had gaps', () => {
+    const withGaps = profileOf(table((row) => ({ ...person(row), ...(row % 2 && { age: null }), y: classOf(row) })))
+    const rows = later(() => ({}), 500)
+    expect(driftWarnings(withGaps, rows)[0]?.message).toContain('age is missing in 0 % of the rows, but in 50 %')
+  })
+
   it('are counted over all blocks, of which large ones are sampled', () => {
     const rows = table((row) => ({ ...person(row), ...(row >= 3000 && { age: 900 }), y: 1 }), 4000)
     const check = new DriftCheck(profile).add(take(rows, 3000))

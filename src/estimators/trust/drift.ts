@@ -218,7 +218,9 @@ function shifted({ column, bins }: Tally, sampled: number, trainRows: number): D
       { is: `above ${valueText(column, edge)}`, from: at + 2, to: shares.length },
     ]),
   ].map(({ is, from, to }) => ({ is, after: sumOf(now.slice(from, to)), before: Math.min(1, sumOf(shares.slice(from, to))) }))
-  const { is, after, before } = events.reduce((a, b) => (b.after - b.before > a.after - a.before ? b : a))
+  // Fewer gaps raise the shares of all values, although these have not changed.
+  const hasFewerGaps = shares[0] - now[0] > size / 2
+  const { is, after, before } = hasFewerGaps ? events[0] : events.reduce((a, b) => (b.after - b.before > a.after - a.before ? b : a))
   return { label, size, text: `${label} is ${is} in ${formatShare(after)} of the rows, but in ${formatShare(before)} of the training rows` }
 }
 
