@@ -3,7 +3,7 @@ import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { fromRecords } from '../../data/convert/from-records.ts'
 import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
 import { sparseFeatures } from '../../data/sparse.ts'
-import { assumptions, classesAlike, columnFacts, leftOut, numbersAsClasses } from './column-facts.ts'
+import { assumptions, classesAlike, columnFacts, columnsAlike, leftOut, numbersAsClasses } from './column-facts.ts'
 
 test('columnFacts counts the zeros of sparse rows', () => {
   const rows = { starts: Int32Array.of(0, 2, 3), columns: Int32Array.of(0, 1, 1), values: Float32Array.of(4, 1, 3) }
@@ -38,6 +38,12 @@ test('IDs differ from free text, and their note names the flags that keep them',
   const rows = reviews(['pos', 'neg'])
   expect(columnFacts(rows).map(({ holds }) => holds)).toEqual(['id', 'text', undefined])
   expect(leftOut(['id'], rows)).toEqual([expect.stringContaining('identifies the rows: id (--categorical or --text keeps')])
+})
+
+test('columnsAlike names columns that differ only in case, except single letters', () => {
+  const named = (...featureNames: string[]) => ({ ...fromArrays({ features: [[1, 2, 3]] }), featureNames })
+  expect(columnsAlike(named('tenure', 'age', 'Tenure'))).toEqual([expect.stringContaining("'tenure' and 'Tenure' are separate")])
+  expect(columnsAlike(named('t', 'age', 'T'))).toEqual([])
 })
 
 test('classesAlike warns of classes that differ only in case or spaces, except single letters', () => {

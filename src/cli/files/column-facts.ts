@@ -4,6 +4,8 @@ import { isSparse, sparseOf } from '../../data/sparse.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
 import { type ColumnKind, idColumns, columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { alikeClasses } from '../../data/readers/alike-classes.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { looseName } from '../../data/preprocessing/column-places.ts'
 import { formatCount } from '../../base/text/format.ts'
 import { type ColumnInfo, isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -117,6 +119,14 @@ export function droppedIds(dataset: Dataset, kept: readonly number[] = []): stri
 /** The note about classes that seem to mean the same, unless the reader has already made it. */
 export function classesAlike({ classes, assumed = [] }: Dataset): string[] {
   return alikeClasses(classes).filter((note) => !assumed.some(({ text }) => text === note))
+}
+
+/** The note about columns whose names differ only in case, as when the parts of a JSON table spell a key differently. */
+export function columnsAlike({ featureNames = [] }: Dataset): string[] {
+  // Single letters, such as t and T, usually mean different things.
+  const names = [...new Set(featureNames)].filter((name) => name.length > 1)
+  const alike = groupBy(names, looseName).find(({ length }) => length > 1)
+  return alike ? [`'${alike[0]}' and '${alike[1]}' are separate columns (if they mean the same, use one spelling in all rows)`] : []
 }
 
 /** Formats the columns of a dataset as a table. */

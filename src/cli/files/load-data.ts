@@ -168,7 +168,8 @@ export async function withTestRows(data: Dataset, { split, seed }: Pick<RunSetti
  * @param preprocessed - The rows that get the automatic preprocessing, which drops ID columns
  */
 export async function noteAssumptions(read: Dataset, task: RunSettings['task'], output: Output, preprocessed?: Dataset): Promise<void> {
-  const { assumptions, classesAlike, droppedIds, numbersAsClasses } = await import('./column-facts.ts')
-  for (const text of [...assumptions(read), ...numbersAsClasses(read, task), ...classesAlike(read)]) output.note(text)
+  const { assumptions, classesAlike, columnsAlike, droppedIds, numbersAsClasses } = await import('./column-facts.ts')
+  for (const text of [...assumptions(read), ...numbersAsClasses(read, task), ...classesAlike(read), ...columnsAlike(read)])
+    output.note(text)
   for (const text of preprocessed ? droppedIds(preprocessed) : []) output.note(text)
 }

@@ -85,11 +85,13 @@ export function folderNotes(
 /** Explains the error for an unknown column, if that is the key of a folder. Returns other errors unchanged. */
 export function folderFault(reader: string, file: string, error: unknown): unknown {
   const key = [...folderValues(file).keys()].find((each) => error instanceof ConfigError && error.message.includes(`column '${each}'`))
-  if (key === undefined || hasFolderColumns(reader)) return error
+  return key === undefined || hasFolderColumns(reader) ? error : new ConfigError(unreadFolderText(reader, key))
+}
+
+/** Says that a reader cannot take a column from the names of folders. */
+export function unreadFolderText(reader: string, key: string): string {
   const what = `${reader}: ${key} is only in the names of folders`
-  return new ConfigError(
-    faultText(what, 'Parquet or Arrow files for such a column', reader, 'save the table as Parquet, or without partitions'),
-  )
+  return faultText(what, 'Parquet or Arrow files for such a column', reader, 'save the table as Parquet, or without partitions')
 }
 
 const hasFolderColumns = (reader: string): boolean => reader === 'parquet' || reader === 'arrow'

@@ -8,6 +8,8 @@ import { numberOf } from './number-text.ts'
 import { named, nameOfColumn, percentFault, type TableColumns } from './table-columns.ts'
 import { unitOf } from './units.ts'
 
+export const oneSeparator = 'all rows and parts need the same decimal separator'
+
 /** Models save the texts that count as missing, so even a column that was declared numeric has a limit. */
 const mostDeclared = 1000
 
@@ -78,6 +80,6 @@ export function unreadableField(
   const unit = order ? undefined : unitOf(text)
   const mend = Number.isNaN(value)
     ? `${unit ? `write the number without '${unit}'` : 'fix the field'}, or list it in missingValues, ${otherwise}`
-    : `decimal: '${other}' reads it as ${value}, ${otherwise}`
+    : `decimal: '${other}' reads it as ${value}, ${otherwise}; ${oneSeparator}`
   return fileFault({ area, ...place, column, what: `${nameOfColumn(names, column)} ${what}`, expected, got: excerpt(text), mend })
 }

@@ -108,5 +108,5 @@ export function overrunText({ spentSeconds, refitRows }: LargeJob, limit: number
   const [reading, search, fits] = [spentSeconds, Math.max(0, spent - spentSeconds), more].map((seconds) => formatSeconds(seconds))
   const got = `${reading} for reading, ${search} for the search, and a need of about ${fits} for the final fits`
   const fix = `raise --minutes to ${Math.ceil((1.5 * (spent + more)) / 60)}, or use ${refitRows.length > 1 ? '--no-refit, ' : ''}more workers or fewer rows`
-  return faultText('minutes: the table is too large for the time limit', `at most ${formatSeconds(limit)}`, got, fix)
+  return faultText('minutes: the job continues, but will exceed its time limit', `at most ${formatSeconds(limit)}`, got, fix)
 }
