@@ -5,6 +5,8 @@ import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { loadScript } from '../../dist/code-cache.js'
 import { run } from '../pack/run.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
 import { dist } from './built.ts'
 
 /** Runs a module in a new process, and returns its output. */
@@ -75,6 +77,40 @@ it('a thread that cannot start gives an error that the program can catch', async
     const rows = data.fromArrays({ features: Array.from({ length: 20 }, (_, row) => [row]) })
     console.log(await fit({ system: 'km-lloyd', data: rows }).catch((error) => error.code))`)
   expect(output).toBe('RANK_FAILED')
+})
+
+const scratch = tempFolder('start')
+
+it('two runs share the thread that refreshes their locks, and it outlasts the first run', slow, async () => {
+  const output = await outputOf(`
+    import { existsSync, readFileSync, statSync } from 'node:fs'
+    import { setTimeout } from 'node:timers/promises'
+    import { data, nn, optim, train } from ${addressOf('index.js')}
+    process.chdir(${JSON.stringify(scratch)})
+    process.removeAllListeners('warning')
+    let threads = 0
+    process.on('worker', () => threads++)
+    const spec = {
+      model: nn.model('tiny', { x: [1] }, ({ x }) => nn.dense(x, 2, { name: 'out' })),
+      data: data.fromArrays({ features: [[0], [1]], target: Int32Array.of(0, 1) }),
+      optimizer: optim.sgd({ learningRate: 0.1 }),
+      globalBatchSize: 2,
+      until: { steps: 1e8 },
+    }
+    const runs = ['a', 'b'].map((out) => {
+      const stop = new AbortController()
+      return { stop, lock: out + '/running.json', ended: train({ ...spec, out }, { signal: stop.signal }) }
+    })
+    while (!runs.every(({ lock }) => existsSync(lock) && readFileSync(lock).includes('hasHeartbeat'))) await setTimeout(50)
+    for (const { stop, lock, ended } of runs) {
+      // The timers of this thread cannot refresh the lock meanwhile.
+      const { mtimeMs } = statSync(lock)
+      while (statSync(lock).mtimeMs === mtimeMs) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+      stop.abort()
+      await ended
+    }
+    console.log(threads - runs.length)`)
+  expect(output).toBe('1')
 })
 
 const canSeeFreeCore = process.platform === 'linux' && availableParallelism() > 1

@@ -1,12 +1,12 @@
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join, resolve, sep } from 'node:path'
-import { Worker } from 'node:worker_threads'
 import { beforeExitNow } from '../../base/before-exit.ts'
 import { ConfigError, StorageError } from '../../base/errors.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { temporaryName, writeGuards } from '../../base/files/replace-file.ts'
+import { keepFresh, refreshEveryMs } from './keep-fresh.ts'
 
 /** The lock file. It exists while a run writes to the folder, and identifies the run's process. */
 export const lockFile = 'running.json'
@@ -15,7 +15,6 @@ export const lockFile = 'running.json'
 export const lockExpiresMs = 10_000
 /** The same for a lock without that thread, which a busy driver cannot refresh. */
 const lostAfterMs = 120_000
-const refreshEveryMs = 1000
 /** The thread takes 50 ms of a core, so it starts only after this time. Threads begin to train much sooner than the processes of a cluster. */
 const heartbeatAfterMs = { cluster: 500, threads: 3000 }
 /**
@@ -66,13 +65,12 @@ export function lockFolder(dir: string, runsOn: keyof typeof heartbeatAfterMs = 
     if (performance.now() - checkedAt > refreshEveryMs) refresh()
     if (lost.signal.aborted && resolve(file).startsWith(resolve(dir) + sep)) throw new Error('another driver has taken over')
   }
-  let heartbeat: Worker | undefined
+  let heartbeat: Disposable | undefined
   const startHeartbeat = (): void => {
-    const workerData = { path, own: JSON.stringify({ ...holder, hasHeartbeat: true }), everyMs: refreshEveryMs }
+    const text = JSON.stringify({ ...holder, hasHeartbeat: true })
     try {
-      heartbeat = new Worker(new URL('./lock-heartbeat.js', import.meta.url), { workerData, execArgv: [] })
-      heartbeat.on('error', () => {}).unref()
-      refresh(workerData.own)
+      heartbeat = keepFresh({ path, own: text })
+      refresh(text)
     } catch {
       // The permissions of the process may forbid threads.
     }
@@ -80,7 +78,7 @@ export function lockFolder(dir: string, runsOn: keyof typeof heartbeatAfterMs = 
   const timers = [setInterval(refresh, refreshEveryMs).unref(), setTimeout(startHeartbeat, heartbeatAfterMs[runsOn]).unref()]
   const release = (): void => {
     for (const timer of timers) clearTimeout(timer)
-    void heartbeat?.terminate()
+    heartbeat?.[Symbol.dispose]()
     writeGuards.delete(guard)
     forget()
     if (readText(path) === own) rmSync(path, { force: true })
