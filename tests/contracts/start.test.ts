@@ -79,6 +79,14 @@ it('a thread that cannot start gives an error that the program can catch', async
   expect(output).toBe('RANK_FAILED')
 })
 
+const tinySpec = (steps: number): string => `{
+  model: nn.model('tiny', { x: [1] }, ({ x }) => nn.dense(x, 2, { name: 'out' })),
+  data: data.fromArrays({ features: [[0], [1]], target: Int32Array.of(0, 1) }),
+  optimizer: optim.sgd({ learningRate: 0.1 }),
+  globalBatchSize: 2,
+  until: { steps: ${steps} },
+}`
+
 const scratch = tempFolder('start')
 
 it('two runs share the thread that refreshes their locks, and it outlasts the first run', slow, async () => {
@@ -90,13 +98,7 @@ it('two runs share the thread that refreshes their locks, and it outlasts the fi
     process.removeAllListeners('warning')
     let threads = 0
     process.on('worker', () => threads++)
-    const spec = {
-      model: nn.model('tiny', { x: [1] }, ({ x }) => nn.dense(x, 2, { name: 'out' })),
-      data: data.fromArrays({ features: [[0], [1]], target: Int32Array.of(0, 1) }),
-      optimizer: optim.sgd({ learningRate: 0.1 }),
-      globalBatchSize: 2,
-      until: { steps: 1e8 },
-    }
+    const spec = ${tinySpec(1e8)}
     const runs = ['a', 'b'].map((out) => {
       const stop = new AbortController()
       return { stop, lock: out + '/running.json', ended: train({ ...spec, out }, { signal: stop.signal }) }
@@ -122,13 +124,7 @@ it.runIf(canSeeFreeCore)('the driver loads ONNX Runtime, without telemetry, befo
     delete process.env.ORT_DISABLE_TELEMETRY
     const report = () => console.log(readFileSync('/proc/self/maps', 'utf8').includes('libonnxruntime'), process.env.ORT_DISABLE_TELEMETRY)
     report()
-    const spec = {
-      model: nn.model('tiny', { x: [1] }, ({ x }) => nn.dense(x, 2, { name: 'out' })),
-      data: data.fromArrays({ features: [[0], [1]], target: Int32Array.of(0, 1) }),
-      optimizer: optim.sgd({ learningRate: 0.1 }),
-      globalBatchSize: 2,
-      until: { steps: 1 },
-    }
+    const spec = ${tinySpec(1)}
     await train(spec, { onEvent: ({ type }) => type === 'preflight' && report() })`)
   expect(output).toBe('false undefined\ntrue 1')
 })
