@@ -79,7 +79,8 @@ describe('with running sites', slow, () => {
     const [whole, out] = [join(root, 'whole'), join(root, 'stopped')]
     const fit = ['fit', ...atSites, '--target', 'stroke', '--estimator', 'mlp', '--set', 'max-iter=20', '--no-refit']
     const command = startCommand([...fit, '--out', out])
-    await vi.waitFor(() => expect(sites.typesFrom(0)).toContain('progress'), { timeout: 60_000, interval: 5 })
+    // A site sends its next term only after an answer. So the coordinator has read the progress, and knows that there is a step to save.
+    await vi.waitFor(() => expect(sites.typesFrom(0).join()).toMatch(/progress.*term.*term/), { timeout: 60_000, interval: 5 })
     await command.says('20 steps')
     command.child.kill('SIGINT')
     expect([await command.ended, command.stderr()]).toEqual([130, expect.stringContaining(`continue with: tutti fit --resume ${out}`)])
