@@ -41,6 +41,7 @@ const inner = [
   'engine/records/record.js',
   'base/cpu-clock.js',
   'base/rng.js',
+  'base/v8-flags.js',
   'nn/runtime/onednn/rules/table.js',
   'engine/program/overlay.js',
   'engine/dry-run/simulate.js',
@@ -63,7 +64,7 @@ const programs = {
   ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],
   supervisor: ['run/tasks/supervisor-thread.js'],
   lifeline: ['fabric/mpi/lifeline-thread.js', 'fabric/hosts/host-probe.js'],
-  crew: ['run/tasks/mpi-crew.js', 'fabric/mpi/launch-mpi.js'],
+  crew: ['run/tasks/mpi-crew.js', 'fabric/mpi/launch-mpi.js', 'run/launch/start-workers.js'],
 }
 
 /** Files that define a system or a task with `module: import.meta.url`. Workers load them by that URL. */

@@ -17,18 +17,25 @@ const [staticImport, importMeta] = [-1, -2]
 export async function cacheLargeChunks(dist, files) {
   await init
   const loader = join(dist, 'code-cache.js')
-  const { writeCodeCache } = await import(pathToFileURL(loader).href)
+  const { cacheForFlags, writeCodeCache } = await import(pathToFileURL(loader).href)
+  const { tuneForPass } = await import(pathToFileURL(join(dist, 'base/v8-flags.js')).href)
   const loaderCode = readFileSync(loader, 'utf8')
   const mayUseLoader = (file) => file.startsWith(join(dist, 'shared')) && !loaderCode.includes(basename(file))
-  return files.filter(mayUseLoader).flatMap((file) => {
+  const scripts = files.filter(mayUseLoader).flatMap((file) => {
     const code = readFileSync(file, 'utf8')
     if (code.length < largeBytes) return []
     const scriptFile = file.replace(/\.js$/, '.script.js')
     const { module, script } = split(code, basename(scriptFile))
     writeFileSync(scriptFile, script)
     writeFileSync(file, module)
-    return [scriptFile, writeCodeCache(scriptFile)]
+    return scriptFile
   })
+  const caches = scripts.map((file) => writeCodeCache(file))
+  // A thread that starts during a pass over the rows finds other flags of V8, and needs a cache for those.
+  const tuned = tuneForPass()
+  if (tuned) caches.push(...scripts.map((file) => writeCodeCache(file, cacheForFlags(file))))
+  tuned?.[Symbol.dispose]()
+  return [...scripts, ...caches]
 }
 
 /** The exports become constants. This is enough, because tests/layers.test.ts forbids `export let`. */

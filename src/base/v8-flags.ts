@@ -1,4 +1,4 @@
-/** Changes flags of V8 for the whole process, until the result is disposed. Load modules first: their code cache is not valid meanwhile. */
+/** Changes flags of V8 for the whole process, until the result is disposed. Load modules first: the usual code cache is not valid meanwhile. */
 import { setFlagsFromString } from 'node:v8'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -34,6 +34,17 @@ it('the processes of the tests load bytecode, although they have other flags for
   expect(loadScript(pathToFileURL(join(dist, 'shared', name))).cachedDataRejected).toBe(false)
 })
 
+it('a thread that starts during a pass over the rows loads bytecode, too', async () => {
+  const name = readdirSync(join(dist, 'shared')).find((each) => each.endsWith('.script.js'))!
+  const isRejectedAfter = (code: string) =>
+    outputOf(`
+      import { tuneForPass } from ${addressOf('base/v8-flags.js')}
+      import { loadScript } from ${addressOf('code-cache.js')}
+      ${code}
+      console.log(loadScript(new URL(${addressOf(`shared/${name}`)})).cachedDataRejected)`)
+  expect(await isRejectedAfter('tuneForPass()')).toBe(await isRejectedAfter(''))
+})
+
 /** The size of a module with all files that it always loads. */
 function loadedBytes(entry: string): number {
   const files = new Set([entry])
@@ -48,6 +59,11 @@ it.each([
   ['run/launch/free-on-hosts.js', 0.3],
 ])('%s loads at most %d of the package, because each job on other hosts waits for it', (file, share) => {
   expect(loadedBytes(join(dist, file))).toBeLessThan(share * loadedBytes(join(dist, 'index.js')))
+})
+
+it('a command can start its task workers before it has loaded half of the package', () => {
+  const name = readdirSync(join(dist, 'shared')).find((each) => each.startsWith('workers-ahead-'))!
+  expect(loadedBytes(join(dist, 'shared', name))).toBeLessThan(loadedBytes(join(dist, 'index.js')) / 2)
 })
 
 it('a run starts its thread before planning, and the next run uses it if planning fails', async () => {
@@ -116,6 +132,36 @@ it('two runs share the thread that refreshes their locks, and it outlasts the fi
 })
 
 const canSeeFreeCore = process.platform === 'linux' && availableParallelism() > 1
+
+it.runIf(canSeeFreeCore)('fit, predict and evaluate use the task workers that they have started ahead', slow, async () => {
+  const [table, out] = [join(scratch, 'table.csv'), join(scratch, 'fit')]
+  writeFileSync(table, `a,b,y\n${Array.from({ length: 9000 }, (_, row) => `${row % 97},${row % 89},${(row % 83) / 7}\n`).join('')}`)
+  for (const args of [
+    ['fit', table, '--target', 'y', '--estimator', 'ridge', '--no-refit', '--out', out],
+    ['predict', out, table, '-o', join(scratch, 'answers.csv')],
+    ['evaluate', out, table],
+  ]) {
+    const output = await outputOf(`
+      import { syncBuiltinESMExports } from 'node:module'
+      import threads from 'node:worker_threads'
+      process.env.TUTTI_SCRATCH_ABOVE = '16384'
+      const areAhead = []
+      threads.Worker = class extends threads.Worker {
+        constructor(url, options) {
+          super(url, options)
+          if (url.href.includes('supervisor')) areAhead.push(new Error().stack.includes('startWorkersAhead'))
+        }
+      }
+      syncBuiltinESMExports()
+      // On a busy machine, the idle threads must not end before the command has loaded.
+      const setTimer = setTimeout
+      globalThis.setTimeout = (act, ms, ...rest) => setTimer(act, ms === 5000 ? 1e6 : ms, ...rest)
+      const { runCli } = await import(${addressOf('cli/program.js')})
+      const sink = { write() {} }
+      console.log(await runCli(${JSON.stringify([...args, '--workers', '2'])}, { stdout: sink, stderr: sink }), ...areAhead)`)
+    expect(output, args[0]).toBe('0 true')
+  }
+})
 
 it.runIf(canSeeFreeCore)('the driver loads ONNX Runtime, without telemetry, before its thread gets the job', async () => {
   const output = await outputOf(`

@@ -80,6 +80,7 @@ async function evaluate(from: string, file: string | undefined, command: Command
   const foreign = given.find((name) => onlyAtSites.includes(name))
   if (foreign) throw new ConfigError(`${flagOf(foreign)}: it applies only to the rows of a group (add --group, or leave it out)`)
   if (file === undefined) throw new ConfigError('evaluate: there are no rows to score — expected a file after the model, or --group')
+  await (await import('../../files/workers-ahead.ts')).startWorkersAhead([file], command.opts())
   const { runEvaluate } = await import('./run-evaluate.ts')
   await runEvaluate(from, file, command, context).catch((error: unknown) => Promise.reject(asErrorOf('evaluate', error, '--keep')))
 }

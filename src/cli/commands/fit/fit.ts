@@ -128,7 +128,8 @@ export const addFit: AddCommand = (program, context) => {
         throw new ConfigError('--system: a search chooses its own systems — expected one --estimator, and no flag of the search')
       if (flags.embedColumns && flags.embed === undefined)
         throw new ConfigError('--embed-columns: there is no encoder — expected --embed, too (name one, such as hf:OWNER/MODEL)')
-      // This module is imported late, so that `--help` is fast.
+      // These modules are imported late, so that `--help` is fast.
+      await (await import('../../files/workers-ahead.ts')).startWorkersAhead([flags.data], flags)
       await (await import('./run-fit.ts')).runFit(flags, context)
     })
 }

@@ -90,7 +90,8 @@ export const addPredict: AddCommand = (program, context) => {
       if (options.input && (files.length > 0 || (options.keep ?? options.text) !== undefined))
         throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')
       const typed = Object.keys(options).filter((name) => command.getOptionValueSource(name) === 'cli')
-      // This module is imported late, so that `--help` is fast.
+      // These modules are imported late, so that `--help` is fast.
+      await (await import('../../files/workers-ahead.ts')).startWorkersAhead(files, command.opts())
       const { runPredict } = await import('./run-predict.ts')
       await runPredict(from, files, { ...options, typed }, command, context)
     })

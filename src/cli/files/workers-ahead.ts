@@ -1,0 +1,31 @@
+/** Starts the threads for a large table before a command loads the rest of the package, because the other cores are idle until then. */
+import { availableCores } from '../../base/memory/machine.ts'
+import { present } from '../../base/present.ts'
+import { mostBytesInMemory } from '../../data/disk/row-writer.ts'
+import { partFiles, totalBytes } from '../../data/files/part-files.ts'
+import type { WorkerOptions } from '../../data/readers/splits/worker-options.ts'
+import { fabricOf } from '../../fabric/host-choice.ts'
+import { startWorkers } from '../../run/launch/start-workers.ts'
+
+type Flags = WorkerOptions & { readonly rows?: number }
+
+const splittable = /\.(parquet|[ct]sv|jsonl|ndjson)$/i
+
+/** The reader finds these threads, because callers with equal options share them. If it needs none, they end after a few seconds. */
+export async function startWorkersAhead(paths: readonly string[], flags: Flags): Promise<void> {
+  try {
+    const workers = threadsFor(paths, flags)
+    if (workers > 1) await startWorkers({ workers, ...present({ restarts: flags.restarts }) })[Symbol.asyncDispose]()
+  } catch {
+    // The command reports a wrong path or flag later, in the order of its own checks.
+  }
+}
+
+/** The number of threads that will probably read some tables, or 0 in doubt. Each of them must get a full split. */
+export function threadsFor(paths: readonly string[], flags: Flags): number {
+  // With `memory`, the early check would count the threads as a part of the driver.
+  if (fabricOf(flags) !== 'threads' || (flags.memory ?? flags.rows) !== undefined) return 0
+  const workers = typeof flags.workers === 'number' ? flags.workers : availableCores()
+  const files = paths.flatMap((path) => partFiles(path) ?? path).filter((file) => splittable.test(file))
+  return workers <= availableCores() && totalBytes(files) > (workers * mostBytesInMemory()) / 2 ? workers : 0
+}
