@@ -78,7 +78,18 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
   }
   const server = job.program.store && !sharesMemory ? shardMemory(job, rank, worldSize, allocate) : undefined
   const messages = job.sharesReplica ? undefined : rowMessages(job, worldSize, allocate)
-  return { ...flat, frames, letters, coded, overlapWords: queue, carried, server, messages, lists: rowLists(job, worldSize, allocate) }
+  return {
+    ...flat,
+    layout,
+    frames,
+    letters,
+    coded,
+    overlapWords: queue,
+    carried,
+    server,
+    messages,
+    lists: rowLists(job, worldSize, allocate),
+  }
 }
 
 /** Allocates what all ranks of a process share in the model segment: a parameter server, or one replica. */

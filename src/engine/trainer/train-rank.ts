@@ -168,7 +168,7 @@ export function* serveTraining(rank: RankEnvironment<TrainJob>): RankTask {
   const own = layOutRank(job, rank.rank, worldSize, info.sharesMemory, (...of) => rank.allocate(...of))
   if (own.overlapWords) {
     const flat = own.buffers.gradients
-    const bucketOf = (bucket: number) => exchangedPart(job.layout, flat, bucket)
+    const bucketOf = (bucket: number) => exchangedPart(own.layout, flat, bucket)
     yield* serveOverlap(rank, own.overlapWords, bucketOf, overlappedSum(job)!.algorithm)
   } else if (own.server) yield* serveStore(rank, job, own.server, rateAt(job, worldSize))
 }
