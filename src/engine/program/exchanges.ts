@@ -25,6 +25,8 @@ export class Exchanges {
   readonly lastBucket: number
   /** Overlapped sums and messages from flat arrays. `join` waits for them. */
   readonly pending: Request[] = []
+  /** The messages of `shift` that are under way. */
+  readonly halos: Request[] = []
   /** The channel and the buffer for replayed batches; see `instructions/replays.ts`. */
   letters?: Letters
   replays?: ReplayBuffer

@@ -48,7 +48,10 @@ export function splitImages({ model, loss = 'cross-entropy', worldSize, reproduc
       ),
       ...graphs.flatMap((_, n): Instruction[] => [
         { do: 'run', piece: `piece ${n}` },
-        ...(exchanges[n] ?? []).map((exchange) => amongRanks(exchange, over, ownAllReduce(reproducible))),
+        ...(exchanges[n] ?? []).map((exchange, k, all) => ({
+          ...amongRanks(exchange, over, ownAllReduce(reproducible)),
+          ...(exchange.do === 'shift' && all[k + 1]?.do === 'shift' && { withNext: true }),
+        })),
       ]),
     ],
   }

@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim } from '../../../dist/index.js'
+import { defineSystem, systems } from '../../../dist/systems/index.js'
+import { withReplaced } from '../../../src/engine/program/program.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
 import { slow, slowExcept } from '../../slow.ts'
@@ -78,6 +80,19 @@ it('neighbours exchange the halos of their slabs, and the gradients of those', a
   // Channels × halo planes × pixels, for three convolutions. The input needs no gradient.
   const [first, others] = [2 * (1 + 1) * 36, 4 * (2 + 2) * 36 + 6 * (1 + 0) * 9]
   expect(sent).toBe(4 * (first + 2 * others) * onVolumes.globalBatchSize * length.until.steps)
+})
+
+it('the halos from both neighbours of a layer travel together', slow, async () => {
+  const spec = { ...onVolumes, fabric: 'virtual', workers: 2, network: { latencyMs: 1000 }, costs: 'fixed', until: { steps: 1 } } as const
+  const inTurns = defineSystem({
+    ...systems.oyama,
+    id: 'in-turns',
+    build: (context, options) =>
+      withReplaced(systems.oyama.build(context, options), (each) => [each.do === 'shift' ? { ...each, withNext: false } : each]),
+  })
+  const [together, apart] = [await run({ ...spec, system: 'oyama' }), await run({ ...spec, system: inTurns })]
+  // Two convolutions need both halos, and the second one also their gradients. Each saves one simulated latency.
+  expect(apart.summary.trainSeconds - together.summary.trainSeconds).toBeCloseTo(3, 1)
 })
 
 it('batch norms see all slabs of an image', slow, async () => {

@@ -237,6 +237,8 @@ export interface Shift {
   readonly by: 1 | -1
   /** The value that fills `into` on the rank at the edge, which has no sender. */
   readonly ends: number
+  /** The rank continues at once, so that several halos travel together. The next `shift` without this flag waits for all of them. */
+  readonly withNext?: boolean
 }
 
 export const shift: InstructionRule<Shift> = exchange({
@@ -246,15 +248,17 @@ export const shift: InstructionRule<Shift> = exchange({
     over: wordOf(({ groups }) => groups),
     by: like('1 or -1', (value) => value === 1 || value === -1),
     ends: like('a number', Number.isFinite),
+    withNext: optional(flag),
   },
-  *perform({ from, into, over, by, ends }, rank) {
+  *perform({ from, into, over, by, ends, withNext }, rank) {
+    const { halos } = rank.exchanges
     const comm = rank.exchanges.among(over)
     const [next, last] = [comm.rank + by, comm.rank - by]
     const isRank = (other: number): boolean => other >= 0 && other < comm.size
     const how = { phase: 'halos' } as const
-    const sent = isRank(next) ? comm.start({ kind: 'send', data: rank.array(from), to: next, tag: 0 }, how) : undefined
-    if (isRank(last)) yield comm.start({ kind: 'recv', into: rank.array(into), from: last, tag: 0 }, how)
+    if (isRank(next)) halos.push(comm.start({ kind: 'send', data: rank.array(from), to: next, tag: 0 }, how))
+    if (isRank(last)) halos.push(comm.start({ kind: 'recv', into: rank.array(into), from: last, tag: 0 }, how))
     else rank.array(into).fill(ends)
-    if (sent) yield sent
+    while (!withNext && halos.length > 0) yield halos.pop()!
   },
 })
