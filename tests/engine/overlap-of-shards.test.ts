@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
 import { data, nn } from '../../dist/index.js'
-import { defineSystem, systems } from '../../dist/systems/index.js'
+import { defineSystem, type ProgramSystem, systems } from '../../dist/systems/index.js'
 import { withReplaced } from '../../src/engine/program/program.ts'
 import { slow } from '../slow.ts'
 import { distance, run } from '../systems/small-run.ts'
 
 it('the service thread sums the right bucket if the workers hold different layers', slow, async () => {
   const system = defineSystem({
-    ...systems.ono,
+    ...(systems.ono as ProgramSystem),
     id: 'ono-overlapped',
     build: (context, options) =>
-      withReplaced(systems.ono.build(context, options), (each) =>
+      withReplaced((systems.ono as ProgramSystem).build({ ...context, maxSteps: context.steps }, options), (each) =>
         each.do === 'allReduce' ? [{ ...each, overlap: true }, { do: 'join' }] : [each],
       ),
   })

@@ -17,7 +17,7 @@ export async function startWorkersAhead(paths: readonly string[], flags: Flags):
     const workers = threadsFor(paths, flags)
     if (workers > 1) await startWorkers({ workers, ...present({ restarts: flags.restarts }) })[Symbol.asyncDispose]()
   } catch {
-    // The command reports a wrong path or flag later, in the order of its own checks.
+    // The command reports a wrong path or flag later.
   }
 }
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim } from '../../../dist/index.js'
-import { defineSystem, systems } from '../../../dist/systems/index.js'
+import { defineSystem, type ProgramSystem, systems } from '../../../dist/systems/index.js'
 import { withReplaced } from '../../../src/engine/program/program.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
@@ -85,10 +85,12 @@ it('neighbours exchange the halos of their slabs, and the gradients of those', a
 it('the halos from both neighbours of a layer travel together', slow, async () => {
   const spec = { ...onVolumes, fabric: 'virtual', workers: 2, network: { latencyMs: 1000 }, costs: 'fixed', until: { steps: 1 } } as const
   const inTurns = defineSystem({
-    ...systems.oyama,
+    ...(systems.oyama as ProgramSystem),
     id: 'in-turns',
     build: (context, options) =>
-      withReplaced(systems.oyama.build(context, options), (each) => [each.do === 'shift' ? { ...each, withNext: false } : each]),
+      withReplaced((systems.oyama as ProgramSystem).build({ ...context, maxSteps: context.steps }, options), (each) => [
+        each.do === 'shift' ? { ...each, withNext: false } : each,
+      ]),
   })
   const [together, apart] = [await run({ ...spec, system: 'oyama' }), await run({ ...spec, system: inTurns })]
   // Two convolutions need both halos, and the second one also their gradients. Each saves one simulated latency.
