@@ -53,6 +53,7 @@ function drawPatterns(random: Rng): Pattern[] {
 function drawBaskets(name: string, rows: number, random: Rng, choose: (random: Rng) => Pattern): Dataset {
   const starts = new Int32Array(rows + 1)
   const columns = new GrowableArray('int32')
+  const basket = new Int32Array(numItems)
   let moved: readonly number[] | undefined
   const corrupted = ({ items, corruption }: Pattern): number[] => {
     let kept = items.length
@@ -61,16 +62,26 @@ function drawBaskets(name: string, rows: number, random: Rng, choose: (random: R
   }
   for (let row = 0; row < rows; row++) {
     const size = 1 + poisson(meanBasket - 1, random)
-    const basket = new Set<number>()
+    let count = 0
     do {
       const items = moved ?? corrupted(choose(random))
-      moved = basket.size > 0 && basket.size + items.length > size && random.uniform() < 0.5 ? items : undefined
-      if (moved === undefined) for (const item of items) basket.add(item)
-    } while (basket.size < size && moved === undefined)
-    columns.append([...basket].sort((a, b) => a - b))
+      moved = count > 0 && count + items.length > size && random.uniform() < 0.5 ? items : undefined
+      if (moved === undefined) for (const item of items) count = insertSorted(basket, count, item)
+    } while (count < size && moved === undefined)
+    for (let at = 0; at < count; at++) columns.push(basket[at])
     starts[row + 1] = columns.length
   }
   return datasetOfBaskets({ items: upTo(numItems), starts, columns: columns.toArray() }, name)
+}
+
+/** Adds an item to the first `count` ones, unless it is among them. @returns the new count */
+function insertSorted(items: Int32Array, count: number, item: number): number {
+  let place = count
+  while (place > 0 && items[place - 1] > item) place--
+  if (place > 0 && items[place - 1] === item) return count
+  for (let at = count; at > place; at--) items[at] = items[at - 1]
+  items[place] = item
+  return count + 1
 }
 
 /** Draws `count` exponential weights, and returns a function that chooses a number by them. */
@@ -92,7 +103,11 @@ function weightedChoice(count: number, random: Rng): (from: Rng) => number {
 /** Draws up to `count` values without replacement. */
 function sample(values: readonly number[], count: number, random: Rng): number[] {
   const kept = [...values]
-  while (kept.length > count) kept.splice(random.integer(kept.length), 1)
+  while (kept.length > count) {
+    // `splice` would allocate an array for each dropped value.
+    for (let at = random.integer(kept.length) + 1; at < kept.length; at++) kept[at - 1] = kept[at]
+    kept.pop()
+  }
   return kept
 }
 
