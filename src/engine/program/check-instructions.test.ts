@@ -61,6 +61,13 @@ describe('checkInstructions', () => {
     expect(message).toContain(line)
   })
 
+  it('rejects a halo exchange for which no instruction waits', () => {
+    const shift = { do: 'shift', from: 'gradients', into: 'parameters', over: 'pair', by: 1, ends: 0 }
+    const lineWith = (...body: unknown[]) => lineOf({ ...step(...body), groups: { pair: [[0, 1]] } })
+    expect(lineWith({ ...shift, withNext: true }, shift)).toBe('accepted')
+    expect(lineWith(shift, { ...shift, withNext: true })).toContain('body[0].body[1] — expected a later shift that waits for this one')
+  })
+
   it('finds a hole in a sparse array', () => {
     const body = new Array<Instruction>(2)
     body[0] = { do: 'batch' }

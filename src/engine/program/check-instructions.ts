@@ -18,7 +18,7 @@ import {
   word,
 } from './instructions/fields.ts'
 import { instructions } from './instructions/table.ts'
-import type { Loop, Program } from './program.ts'
+import type { InstructionOf, Loop, Program } from './program.ts'
 
 type Fields = Readonly<Record<string, Field>>
 
@@ -62,6 +62,9 @@ export function checkInstructions(system: string, program: unknown): asserts pro
   function checkList(body: readonly unknown[], path: string): void {
     // `forEach` would skip the holes of a sparse array, but the executor would not.
     for (let n = 0; n < body.length; n++) checkOne(body[n], `${path}[${n}]`)
+    const last = body.findLastIndex((each) => isPlain(each) && each['do'] === 'shift')
+    if ((body[last] as InstructionOf<'shift'> | undefined)?.withNext)
+      refuse(`${path}[${last}]`, 'a later shift that waits for this one', 'none', ' (remove withNext)')
   }
 
   function checkOne(value: unknown, at: string): void {
