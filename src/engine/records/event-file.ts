@@ -2,6 +2,7 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFile } from '../../base/files/replace-file.ts'
+import { cached } from '../../nn/cached.ts'
 import type { MetricRow, RunConfig, RunSummary } from './record.ts'
 
 const allFilesIn = (dir: string): string[] => readdirSync(dir).filter((name) => /^events\.out\.tfevents\.\d+\.tutti$/.test(name))
@@ -20,15 +21,18 @@ export function emptyEventFiles(dir: string, names: readonly string[]): void {
 /** The event file of one run. It never throws, because a run must not fail for its curves. */
 export class EventFile {
   readonly #config: RunConfig
+  readonly #startSeconds: number
+  readonly #scalars = new Map<string, Buffer>()
   #path: string | undefined
 
   /** Makes the file in `dir` contain exactly these rows, and the score of `summary`. */
   constructor(dir: string, config: RunConfig, rows: readonly MetricRow[], summary?: RunSummary) {
     this.#config = config
+    this.#startSeconds = Date.parse(config.startedAt) / 1000
     try {
-      const first = frame([time(config, 0), field(3, Buffer.from('brain.Event:2'))])
+      const first = frame([time(this.#startSeconds), field(3, Buffer.from('brain.Event:2'))])
       // `SessionLog.START` makes TensorBoard forget the points of earlier files.
-      const start = frame([time(config, 0), field(7, Buffer.from([0x08, 1]))])
+      const start = frame([time(this.#startSeconds), field(7, Buffer.from([0x08, 1]))])
       const wanted = Buffer.concat([first, start, ...rows.map((row) => this.#eventOf(row)), ...this.#scoreOf(summary)])
       const names = eventFilesIn(dir)
       const written = names.length === 1 ? readFileSync(join(dir, names[0]!)) : undefined
@@ -48,9 +52,9 @@ export class EventFile {
     }
   }
 
-  append(row: MetricRow): void {
+  append(rows: readonly MetricRow[]): void {
     try {
-      if (this.#path !== undefined) appendFileSync(this.#path, this.#eventOf(row))
+      if (this.#path !== undefined) appendFileSync(this.#path, Buffer.concat(rows.map((row) => this.#eventOf(row))))
     } catch {
       // The end of the run writes the file again.
     }
@@ -72,24 +76,27 @@ export class EventFile {
   }
 
   #event(step: number, seconds: number, scalars: Readonly<Record<string, number | undefined>>): Buffer {
-    const values = Object.entries(scalars).flatMap(([tag, value]) => {
-      if (!Number.isFinite(value)) return []
-      const float = Buffer.from([0x15, 0, 0, 0, 0])
-      float.writeFloatLE(value!, 1)
-      return field(1, Buffer.concat([field(1, Buffer.from(tag)), float]))
-    })
-    return frame([time(this.#config, seconds), Buffer.from([0x10, ...varint(step)]), field(5, Buffer.concat(values))])
+    const values: Buffer[] = []
+    for (const tag in scalars) if (Number.isFinite(scalars[tag])) values.push(this.#scalar(tag, scalars[tag]!))
+    const stepAndLength = Buffer.from([0x10, ...varint(step), 0x2a, ...varint(bytesIn(values))])
+    return frame([time(this.#startSeconds + seconds), stepAndLength, ...values])
+  }
+
+  /** The next call with this tag overwrites the result. */
+  #scalar(tag: string, value: number): Buffer {
+    const bytes = cached(this.#scalars, tag, () => field(1, Buffer.from([...field(1, Buffer.from(tag)), 0x15, 0, 0, 0, 0])))
+    bytes.writeFloatLE(value, bytes.length - 4)
+    return bytes
   }
 }
 
 const isNetwork = ({ options }: RunConfig): boolean => options['optimizer'] !== undefined
 
-const startOf = ({ startedAt }: RunConfig): number => Date.parse(startedAt) / 1000
-
 /** The time of an event follows the train clock, so TensorBoard's relative axis shows the training time. */
-function time(config: RunConfig, seconds: number): Buffer {
-  const bytes = Buffer.alloc(9, 0x09)
-  bytes.writeDoubleLE(startOf(config) + seconds, 1)
+function time(seconds: number): Buffer {
+  const bytes = Buffer.allocUnsafe(9)
+  bytes[0] = 0x09
+  bytes.writeDoubleLE(seconds, 1)
   return bytes
 }
 
@@ -99,21 +106,25 @@ function varint(value: number): number[] {
 
 const field = (number: number, bytes: Buffer): Buffer => Buffer.concat([Buffer.from([8 * number + 2, ...varint(bytes.length)]), bytes])
 
+const bytesIn = (fields: readonly Buffer[]): number => fields.reduce((sum, { length }) => sum + length, 0)
+
+/** Room for the length of an event with its checksum, and for the checksum of the event. */
+const [head, tail] = [Buffer.alloc(12), Buffer.alloc(4)]
+
 function frame(fields: readonly Buffer[]): Buffer {
-  const event = Buffer.concat(fields)
-  const bytes = Buffer.alloc(event.length + 16)
-  bytes.writeUInt32LE(event.length, 0)
-  bytes.writeUInt32LE(maskedChecksum(bytes.subarray(0, 8)), 8)
-  bytes.set(event, 12)
-  bytes.writeUInt32LE(maskedChecksum(event), 12 + event.length)
+  const bytes = Buffer.concat([head, ...fields, tail])
+  const end = bytes.length - tail.length
+  bytes.writeUInt32LE(end - head.length, 0)
+  bytes.writeUInt32LE(maskedChecksum(bytes, 0, 8), 8)
+  bytes.writeUInt32LE(maskedChecksum(bytes, head.length, end), end)
   return bytes
 }
 
 /** CRC-32C, which is not the checksum of zlib. TFRecord rotates it and adds a constant. */
-function maskedChecksum(bytes: Uint8Array): number {
+function maskedChecksum(bytes: Uint8Array, start: number, end: number): number {
   let sum = -1
-  for (const byte of bytes) {
-    sum ^= byte
+  for (let at = start; at < end; at++) {
+    sum ^= bytes[at]!
     for (let bit = 0; bit < 8; bit++) sum = (sum >>> 1) ^ (0x82f63b78 & -(sum & 1))
   }
   return (((~sum >>> 15) | (~sum << 17)) + 0xa282ead8) >>> 0

@@ -18,7 +18,7 @@ describe('RunFolder', () => {
   it('keeps every row that was appended before a driver was killed', () => {
     const record = syntheticRecord()
     const writer = new RunFolder(folder())
-    for (const row of record.metrics) writer.append(row)
+    writer.append(record.metrics)
     expect(readdirSync(writer.dir)).toContain('metrics.jsonl')
     expect(() => readRun(writer.dir)).toThrow(/no config\.json/)
   })
@@ -33,7 +33,7 @@ describe('RunFolder', () => {
     expect(readMetrics(dir)).toEqual(JSON.parse(JSON.stringify(earlier)))
     expect(() => readRun(dir)).toThrow(/no summary\.json/)
     rmSync(dir, { recursive: true })
-    for (const row of later) writer.append(row)
+    for (const row of later) writer.append([row])
     writer.finish(record)
     expect(readRun(dir)).toEqual(JSON.parse(JSON.stringify(record)))
   })

@@ -1,5 +1,5 @@
 /**
- * Reads and writes `runs/<id>/`. Metrics are appended during the run, so a killed driver loses at most the last line. The other files are
+ * Reads and writes `runs/<id>/`. Metrics are appended during the run, so a killed driver loses only the last lines. The other files are
  * written at the end.
  */
 import { accessSync, appendFileSync, constants, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
@@ -65,6 +65,8 @@ function fileInTheWay(dir: string): string | undefined {
   while (!existsSync(path) && dirname(path) !== path) path = dirname(path)
   return existsSync(path) && statSync(path).isFile() ? path : undefined
 }
+
+const linesOf = (rows: readonly MetricRow[]): string => rows.map((row) => `${JSON.stringify(row)}\n`).join('')
 
 /** Writes the folder of one run. */
 export class RunFolder {
@@ -157,14 +159,14 @@ export class RunFolder {
     for (const name of [files.summary, files.ranks, files.traffic, files.trace]) this.#remove(name)
   }
 
-  /** Appends one row. Errors are ignored, so that the run continues; {@link finish} writes all rows again and reports any error. */
-  append(row: MetricRow): void {
+  /** Appends rows. Errors are ignored, so that the run continues; {@link finish} writes all rows again and reports any error. */
+  append(rows: readonly MetricRow[]): void {
     try {
       for (const guard of writeGuards) guard(join(this.dir, files.metrics))
-      appendFileSync(join(this.dir, files.metrics), `${JSON.stringify(row)}\n`)
-      this.#events?.append(row)
+      appendFileSync(join(this.dir, files.metrics), linesOf(rows))
+      this.#events?.append(rows)
     } catch {
-      // `finish` writes the row.
+      // `finish` writes the rows.
     }
   }
 
@@ -205,7 +207,7 @@ export class RunFolder {
   }
 
   #writeMetrics(rows: readonly MetricRow[]): void {
-    this.#writeText(files.metrics, rows.map((row) => `${JSON.stringify(row)}\n`).join(''))
+    this.#writeText(files.metrics, linesOf(rows))
   }
 
   #writeJSON(name: string, value: unknown): void {

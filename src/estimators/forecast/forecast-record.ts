@@ -64,7 +64,7 @@ export class ForecastRecord implements Disposable {
     })
     const row = { kind: 'step', step: this.#metrics.length + 1, epoch: 0, samples: 0, time: this.#seconds(), loss: Number.NaN } as const
     this.#metrics.push(row)
-    this.#folder.append(row)
+    this.#folder.append([row])
     return result
   }
 

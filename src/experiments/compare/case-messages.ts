@@ -1,7 +1,7 @@
 /**
  * The messages between the process that compares (parent) and the process of a case (child), as plain data.
  *
- *   start ─▶ child ── event … event ── ended | failed | broke ─▶ parent
+ *   start ─▶ child ── events … events ── ended | failed | broke ─▶ parent
  *   stop ──▶
  */
 import type { ErrorJSON } from '../../base/errors.ts'
@@ -35,7 +35,7 @@ export type ToCase = { readonly type: 'start'; readonly spec: CaseSpec; readonly
 
 /** Messages from the child. Its last message is `ended`, `rests`, `failed` or `broke`. */
 export type FromCase =
-  | { readonly type: 'event'; readonly event: RunEvent }
+  | { readonly type: 'events'; readonly events: readonly RunEvent[] }
   | { readonly type: 'warning'; readonly text: string }
   /** The record is in the folder, whether the run succeeded or not. */
   | { readonly type: 'ended' }

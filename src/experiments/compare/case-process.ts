@@ -59,7 +59,7 @@ export async function runInProcess(spec: CaseSpec, { signal, onHost, onStart, on
   }
   const gone = new Promise<CaseEnd>((resolve) => {
     child.on('message', (message: FromCase) => {
-      if (message.type === 'event') listen(() => onEvent(message.event))
+      if (message.type === 'events') for (const event of message.events) listen(() => onEvent(event))
       else if (message.type === 'warning') warn(message.text)
       else if (message.type === 'rests') resolve(rest())
       else if (message.type === 'ended') last = message

@@ -3,6 +3,7 @@
  * and a crash affects only that case. The run stops cleanly on a `stop` message, or if the parent ends.
  */
 import { rmSync } from 'node:fs'
+import { Batcher } from '../../base/batcher.ts'
 import { errorToJSON, messageOf } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { exitNow } from '../../fabric/launchers/native-exit.ts'
@@ -11,6 +12,7 @@ import type { RunRecord } from '../../engine/records/record.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
 import { dereference } from '../../engine/rows/data-reference.ts'
 import type { CaseSpec, FromCase, ToCase } from './case-messages.ts'
+import type { RunEvent } from '../../run/options/events.ts'
 import { referencedSystem } from '../../run/user-code/system-reference.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { runLoaded } from './run-loaded.ts'
@@ -19,6 +21,7 @@ import { runLoaded } from './run-loaded.ts'
 const aloneMs = 10_000
 
 const controller = new AbortController()
+const newEvents = new Batcher<RunEvent>((events) => say({ type: 'events', events }))
 let isResting = false
 
 forwardWarnings((text) => say({ type: 'warning', text }))
@@ -64,7 +67,7 @@ async function recordOf({ workload, options, system, own, validation, dir, tempo
   const data = own && changeDataset(await dereference(own.data), { test: await dereference(own.test) })
   const task = own && data && { id: workload, data, model: own.model }
   const one = { ...others, workload, options: all, own: task }
-  return await runLoaded(one, { signal: controller.signal, onEvent: (event) => say({ type: 'event', event }) })
+  return await runLoaded(one, { signal: controller.signal, onEvent: (event) => newEvents.add(event) }).finally(() => newEvents.flush())
 }
 
 function say(message: FromCase): void {

@@ -1,4 +1,5 @@
 import { join, resolve } from 'node:path'
+import { Batcher } from '../../base/batcher.ts'
 import { asMidRun, ConfigError, errorFromJSON } from '../../base/errors.ts'
 import { writeFailure } from '../../base/files/replace-file.ts'
 import { installedVersions } from '../../base/files/versions.ts'
@@ -34,6 +35,7 @@ export class RunRecorder {
   /** Undefined if the steps differ in size. The metrics then give the samples. */
   readonly #samplesPerStep: number | undefined
   readonly #folder: RunFolder | undefined
+  readonly #newRows = new Batcher<MetricRow>((rows) => this.#folder?.append(rows))
   #before: Before
   readonly #replaced: Replacement[]
   readonly #restarts: Restart[]
@@ -92,6 +94,8 @@ export class RunRecorder {
       if (!hasSeen) tell({ ...event, time: event.time + (this.#clockSeconds - this.#before.seconds) }, this.#options)
       return
     }
+    // A resume needs all rows up to its checkpoint.
+    this.#newRows.flush()
     if (event.type === 'checkpoint') this.checkpoint = event.dir
     else if (event.type === 'replaced') this.#replaced.push(withoutType(event))
     else if (event.type === 'restarted') this.#restarts.push(withoutType(event))
@@ -123,6 +127,7 @@ export class RunRecorder {
    * @throws the error of the run, with its `record`
    */
   finish(ended: Launched, models: KeptModels, isInterrupted: boolean): RunRecord {
+    this.#newRows.flush()
     const [folder, before] = [this.#folder, this.#before]
     const written: string[] = []
     const launched = withModels(ended, folder?.dir, models, written)
@@ -143,6 +148,7 @@ export class RunRecorder {
   }
 
   [Symbol.dispose](): void {
+    this.#newRows.flush()
     this.lock?.[Symbol.dispose]()
   }
 
@@ -193,10 +199,11 @@ export class RunRecorder {
     const isThinned = this.#options.answerRank !== undefined && thinHistory(this.#metrics)
     // If the disk is full now, the record is written at the end of the run.
     if (this.#hasBegun ? isThinned : row.step > this.#before.step) this.#rewrite()
-    else if (this.#hasBegun) this.#folder?.append(row)
+    else if (this.#hasBegun) this.#newRows.add(row)
   }
 
   #rewrite(): ReturnType<typeof writeFailure> {
+    this.#newRows.flush()
     this.#hasBegun = true
     return writeFailure(() => this.#folder?.begin(this.config, this.#metrics))
   }
