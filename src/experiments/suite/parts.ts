@@ -59,8 +59,8 @@ export function partsOf(preset: Preset): Part[] {
     ...seeds.map((seed) => table(`lenet-${seed}`, seed === 1 || preset === 'long' ? 50 : 30, [seed], 'lenet')),
     ...[
       table('networks', preset === 'long' ? 35 : 15),
-      table('classical', 6),
-      table('search', 30),
+      table('classical', 13),
+      table('search', preset === 'long' ? 30 : 12),
       table('agents', 6, seedsUpTo(agentSeeds)),
     ],
     ...ofExperiments,

@@ -19,7 +19,7 @@ export const hybrid: Experiment = {
   earlier: { 1: { flaw: 'These runs have only one seed, so they decide nothing.' } },
   basis: 'simulated',
   part: 'hybrid',
-  secondsPerRun: 8,
+  secondsPerRun: 16,
   cases() {
     const common = { workload: 'vgg-a-n/cifar10', fabric: 'virtual', workers, network: networkProfiles.lan, until: { steps: 20 } } as const
     const train = { costs: 'measured', evaluateEvery: 20 } as const

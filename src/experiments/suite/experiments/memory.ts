@@ -50,7 +50,7 @@ export const memory: Experiment = {
   earlier: { 1: { method: `Five steps of k-means and boosting run on ${sizes}. ${rule}` } },
   basis: 'measured',
   part: 'memory',
-  secondsPerRun: 40,
+  secondsPerRun: 80,
   cases: (seed) =>
     jobs.flatMap(({ rowBytes, multiples, isRepeated, ...job }) =>
       (isRepeated || seed === 1 ? multiples : []).flatMap((multiple) =>

@@ -16,13 +16,13 @@ interface HomePart {
 
 /** The parts of the suite that run the home grounds. */
 export const homeParts: readonly HomePart[] = [
-  { name: 'home-replicas', grounds: dataParallelGrounds, secondsPerRun: 10 },
-  { name: 'home-splits', grounds: splitModelGrounds, secondsPerRun: 8 },
-  { name: 'home-exact', grounds: exactGrounds, secondsPerRun: 5 },
-  { name: 'home-special', grounds: specialGrounds, secondsPerRun: 5 },
-  { name: 'home-searches', grounds: searchGrounds, secondsPerRun: 6 },
-  { name: 'home-owners', grounds: ownerGrounds, secondsPerRun: 4, isUntimed: true },
-  { name: 'home-agents', grounds: agentGrounds, secondsPerRun: 4, isUntimed: true, numSeeds: 5 },
+  { name: 'home-replicas', grounds: dataParallelGrounds, secondsPerRun: 40 },
+  { name: 'home-splits', grounds: splitModelGrounds, secondsPerRun: 13 },
+  { name: 'home-exact', grounds: exactGrounds, secondsPerRun: 15 },
+  { name: 'home-special', grounds: specialGrounds, secondsPerRun: 8 },
+  { name: 'home-searches', grounds: searchGrounds, secondsPerRun: 10 },
+  { name: 'home-owners', grounds: ownerGrounds, secondsPerRun: 25, isUntimed: true },
+  { name: 'home-agents', grounds: agentGrounds, secondsPerRun: 12, isUntimed: true, numSeeds: 5 },
 ]
 
 export const homeGrounds: readonly Ground[] = homeParts.flatMap(({ grounds }) => grounds)
