@@ -1,6 +1,6 @@
 /** `lin-sgd` and `lin-dual` with more workers than classes. */
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { LinearSVC, SGDClassifier } from '../../../dist/estimators/index.js'
 import { data, fit as fitSystem } from '../../../dist/index.js'
 import { slow } from '../../slow.ts'
@@ -44,4 +44,12 @@ it.each([
   const out = join(folder, system)
   expect(summedBytes(await fitSystem({ ...spec, maxSteps: 1, out }))).toBe(8 * numbers * 2 * 6)
   expect((await fitSystem({ ...spec, resume: out })).state).toEqual((await fitSystem(spec)).state)
+})
+
+it.each(['lin-sgd', 'lin-dual'])('%s warns of workers without a class', async (system) => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  await fitSystem({ system, data: sorted, fabric, workers: 3, maxSteps: 1 })
+  expect(String(warn.mock.calls)).not.toContain('can compute')
+  await fitSystem({ system, data: sorted, fabric, workers: 4, maxSteps: 1 })
+  expect(String(warn.mock.calls)).toContain(`${system}: only 3 of 4 workers can compute`)
 })
