@@ -45,7 +45,7 @@ export const results = {
   jobs: allOf('jobs'),
   kmeans: read('kmeans', 'epyc-avx2'),
   languageModel: ['adapters', 'answers', 'ddp', 'fsdp', 'perplexity'].flatMap((part) => read('pretrained', `${part}-skylake`)),
-  mapReduce: read('map-reduce', 'epyc-avx2'),
+  mapReduce: read('map-reduce', 'skylake'),
   models: read('models', 'epyc-avx512'),
   modelsCompiled: read('models', 'long-epyc-avx2'),
   modelsImported: read('models', 'imported-skylake'),
