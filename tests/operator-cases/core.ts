@@ -68,6 +68,8 @@ export const coreCases: readonly Case[] = [
   ]),
   use('logSoftmax', {}, [['batch', 5]]),
   use('softmaxCrossEntropy', {}, [['batch', 5], { classes: 5, shape: ['batch'] }, ['batch'], []], [0.5, 2], [0]),
+  use('ctc', {}, [['batch', 6, 4], { classes: 4, shape: ['batch', 3] }], [-2, 0]),
+  use('ctcGradient', {}, [['batch', 6, 4], { classes: 4, shape: ['batch', 3] }], [-2, 0]),
   use('softmaxCrossEntropyGradient', {}, [['batch', 5], { classes: 5, shape: ['batch'] }, ['batch'], []], [0.5, 2]),
   use('correctCount', {}, [['batch', 5], { classes: 5, shape: ['batch'] }, ['batch']]),
   use('classCounts', {}, [['batch*4', 3], { classes: 3, shape: ['batch*4'] }, ['batch*4']]),

@@ -64,6 +64,8 @@ export interface OpAttributes {
   readonly softmaxCrossEntropyGradient: NoAttributes
   readonly correctCount: NoAttributes
   readonly classCounts: NoAttributes
+  readonly ctc: NoAttributes
+  readonly ctcGradient: NoAttributes
   readonly binaryCrossEntropy: NoAttributes
   readonly binaryCrossEntropyGradient: NoAttributes
   readonly exp: NoAttributes

@@ -21,6 +21,7 @@ import { correctCount, logSoftmax, softmax, softmaxCrossEntropy, softmaxCrossEnt
 import { compare, select } from './conditions.ts'
 import { constant, equals, toFloat, toInt } from './constant.ts'
 import { conv, convFilterGradient, convInputGradient } from './conv.ts'
+import { ctc, ctcGradient } from './ctc.ts'
 import { add, div, fill, mul, pow, scale, sub } from './elementwise.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
 import { gru } from './gru.ts'
@@ -98,6 +99,8 @@ export const ops = {
   softmaxCrossEntropyGradient,
   correctCount,
   classCounts,
+  ctc,
+  ctcGradient,
   binaryCrossEntropy,
   binaryCrossEntropyGradient,
   exp,

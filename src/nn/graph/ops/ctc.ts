@@ -1,0 +1,139 @@
+/**
+ * Connectionist temporal classification: the loss of a text whose letters may come at any steps. A path runs through the *states* blank,
+ * first letter, blank, … blank. In each step it stays, advances, or skips a blank between different letters.
+ * @see Graves, Fernández, Gomez, Schmidhuber, Connectionist temporal classification, ICML 2006
+ */
+import { DTypeError } from '../../../base/errors.ts'
+import { upTo } from '../../../base/up-to.ts'
+import type { TensorType } from '../graph.ts'
+import type { NoAttributes } from './attributes.ts'
+import { requireFloat } from './elementwise.ts'
+import { requireRank, requireSameShape } from './require-shape.ts'
+import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
+
+/** Stands for the logarithm of 0, because infinity would give NaN. */
+const never = -1e30
+
+function requireInputs([scores, target]: readonly TensorType[], layer: string): TensorType {
+  requireFloat([scores], layer)
+  requireRank(3, scores.shape, layer, 'batch, steps, classes')
+  requireRank(2, target.shape, layer, 'batch, letters')
+  requireSameShape([scores.shape[0]], [target.shape[0]], layer)
+  if (target.dtype !== 'int32') throw new DTypeError(`${layer}: the letters have the wrong dtype — expected int32, got ${target.dtype}`)
+  return scores
+}
+
+/**
+ * Inputs: log-probabilities `[batch, steps, classes]`, whose class 0 is the blank, and letters int32 `[batch, letters]`, which end at the
+ * first 0. Value `[batch]`: −log of the probability of all paths. It is 0 if the steps are too few, as with PyTorch's `zero_infinity`.
+ */
+export const ctc: OpRule<NoAttributes> = {
+  arity: [2, 2],
+  infer: (inputs, _, { layer }) => float32([requireInputs(inputs, layer).shape[0]]),
+  gradient: ({ add, inputs, upstream }) => [
+    add('mul', [add('ctcGradient', inputs, {}), add('reshape', [upstream], { shape: [upstream.shape[0], 1, 1] })], {}),
+  ],
+  lower(context) {
+    const { total, sign } = forwardPass(context)
+    return context.emit('Mul', [total, sign])
+  },
+  evaluate: ({ inputs }) => Float64Array.from(upTo(inputs[0].shape[0]), (row) => reference(inputs, row).loss),
+}
+
+/** The gradient of {@link ctc}: minus the share of the paths that have a class at a step. */
+export const ctcGradient: OpRule<NoAttributes> = {
+  arity: [2, 2],
+  infer: (inputs, _, { layer }) => float32(requireInputs(inputs, layer).shape),
+  lower(context) {
+    const { emit, integers } = context
+    const { states, alphas, sign } = forwardPass(context)
+    const back = mover(context, states, 1)
+    const betas = [states.isEnd]
+    for (const scores of states.scores.slice(1).reverse()) betas.push(back(emit('Add', [betas.at(-1)!, scores])))
+    const both = emit('Add', [emit('Concat', alphas, { axis: 0 }), emit('Concat', betas.reverse(), { axis: 0 })])
+    const shares = emit('Softmax', [emit('Transpose', [both], { perm: [2, 0, 1] })], { axis: 2 })
+    return emit('Mul', [emit('MatMul', [shares, states.oneHot]), emit('Unsqueeze', [sign, integers([1, 2])])])
+  },
+  evaluate: ({ inputs }) => Float64Array.from(upTo(inputs[0].shape[0]).flatMap((row) => reference(inputs, row).gradient)),
+}
+
+type Context = LowerContext<NoAttributes>
+type States = ReturnType<typeof statesOf>
+
+/** The values for one step are `[1, states, batch]`, so that a move copies whole rows. */
+function statesOf({ emit, emitMany, constant, integers, scalar, inputs, inputTypes }: Context) {
+  const [, steps, classes] = inputTypes[0].shape.map(Number)
+  const numbers = upTo(2 * Number(inputTypes[1].shape[1]) + 1)
+  const asFloat = (name: string): string => emit('Cast', [name], { to: 1 })
+  const padded = emit('Pad', [asFloat(inputs[1]), integers([0, 0, 0, 1])])
+  const labels = emit('Gather', [padded, integers(numbers.map((state) => (state % 2 === 1 ? state >> 1 : -1)))], { axis: 1 })
+  const oneHot = asFloat(emit('Equal', [emit('Unsqueeze', [labels, integers([2])]), constant(upTo(classes), [classes], 'float32')]))
+  const scores = emit('MatMul', [inputs[0], emit('Transpose', [oneHot], { perm: [0, 2, 1] })])
+  const length = asFloat(emit('ArgMin', [padded], { axis: 1, keepdims: 0 }))
+  // A path ends in state 2·length or in the one before it.
+  const halves = numbers.map((state) => Math.ceil(state / 2))
+  const isEnd = emit('Equal', [constant(halves, [1, numbers.length, 1], 'float32'), length])
+  return {
+    numbers,
+    oneHot,
+    labels: emit('Transpose', [labels], { perm: [1, 0] }),
+    scores: emitMany('Split', [emit('Transpose', [scores], { perm: [1, 2, 0] })], { axis: 0 }, steps),
+    isEnd: emit('Where', [isEnd, scalar(0), scalar(never)]),
+  }
+}
+
+/** Returns a function that sums, for each state, the paths of the states that are 0, 1 and 2 away in a direction. */
+function mover({ emit, constant, scalar }: Context, { numbers, labels }: States, direction: 1 | -1): (paths: string) => string {
+  const sources = [0, 1, 2].flatMap((away) => numbers.map((state) => numbers[state + direction * away] ?? state))
+  const places = constant(sources, [3, numbers.length], 'int64')
+  // Only staying is possible between equal labels. This also covers the sources beyond both ends.
+  const areEqual = emit('Equal', [emit('Gather', [labels, places], { axis: 0 }), labels])
+  const costs = emit('Where', [areEqual, constant([0, never, never], [3, 1, 1], 'float32'), scalar(0)])
+  return (paths) => {
+    const terms = emit('Add', [emit('Gather', [paths, places], { axis: 1 }), costs])
+    return emit('ReduceLogSumExp', [terms], { axes: [1], keepdims: 0 })
+  }
+}
+
+/** `total` is the logarithm of the probability of each text. `sign` is −1, or 0 if the text has no path. */
+function forwardPass(context: Context) {
+  const { emit, constant, scalar, inputs, shared } = context
+  return shared(`ctc ${inputs[0]} ${inputs[1]}`, () => {
+    const states = statesOf(context)
+    const advance = mover(context, states, -1)
+    const starts = states.numbers.map((state) => (state < 2 ? 0 : never))
+    const alphas = [emit('Add', [states.scores[0], constant(starts, [starts.length, 1], 'float32')])]
+    for (const scores of states.scores.slice(1)) alphas.push(emit('Add', [advance(alphas.at(-1)!), scores]))
+    const total = emit('ReduceLogSumExp', [emit('Add', [alphas.at(-1)!, states.isEnd])], { axes: [0, 1], keepdims: 0 })
+    return { states, alphas, total, sign: emit('Where', [emit('Greater', [total, scalar(never / 2)]), scalar(-1), scalar(0)]) }
+  })
+}
+
+function logSum(terms: readonly number[]): number {
+  const most = Math.max(...terms)
+  return most + Math.log(terms.reduce((sum, term) => sum + Math.exp(term - most), 0))
+}
+
+function reference([scores, target]: readonly ReferenceTensor[], row: number): { loss: number; gradient: number[] } {
+  const [, steps, classes] = scores.shape
+  const letters = [...target.data.subarray(row * target.shape[1], (row + 1) * target.shape[1]), 0]
+  const labels = [0, ...letters.slice(0, letters.indexOf(0)).flatMap((letter) => [letter, 0])]
+  const scoreAt = (step: number, label: number): number => scores.data[(row * steps + step) * classes + label]
+  function pathsOf(times: readonly number[], own: readonly number[]): number[][] {
+    let paths = own.map((_, state): number => (state === 0 ? 0 : never))
+    return times.map((step) => {
+      const sourcesOf = (state: number) => paths.slice(Math.max(0, state - (own[state] === own[state - 2] ? 1 : 2)), state + 1)
+      paths = own.map((label, state) => logSum(sourcesOf(state)) + scoreAt(step, label))
+      return paths
+    })
+  }
+  const alphas = pathsOf(upTo(steps), labels)
+  const betas = pathsOf(upTo(steps).reverse(), labels.toReversed()).reverse()
+  const total = logSum(alphas[steps - 1].slice(-2))
+  const gradient = new Array<number>(steps * classes).fill(0)
+  if (total < never / 2) return { loss: 0, gradient }
+  for (const step of upTo(steps))
+    for (const [state, label] of labels.entries())
+      gradient[step * classes + label] -= Math.exp(alphas[step][state] + betas[step].at(-1 - state)! - scoreAt(step, label) - total)
+  return { loss: -total, gradient }
+}
