@@ -13,18 +13,38 @@ export function flipShift(images: usize, n: usize, channels: usize, height: i32,
       continue
     }
     for (let channel: usize = 0; channel < channels; channel++, images += planeBytes) {
-      memory.copy(scratch, images, planeBytes)
+      copyFloats(scratch, images, planeBytes)
       for (let y = 0; y < height; y++) {
         const into = images + (y as usize) * rowBytes
         const from = y - down
-        for (let x = 0; x < width; x++) {
-          const column = x - right
-          const isInside = from >= 0 && from < height && column >= 0 && column < width
-          const source = mirrored ? width - 1 - column : column
-          const value = isInside ? load<f32>(scratch + (from as usize) * rowBytes + ((source as usize) << 2)) : fill
-          store<f32>(into + ((x as usize) << 2), value)
-        }
+        const isInside = from >= 0 && from < height
+        const start = isInside ? min(width, max(0, right)) : 0
+        const end = isInside ? max(0, min(width, width + right)) : 0
+        for (let x = 0; x < start; x++) store<f32>(into + ((x as usize) << 2), fill)
+        for (let x = end; x < width; x++) store<f32>(into + ((x as usize) << 2), fill)
+        if (start >= end) continue
+        const first = mirrored ? width - (end - right) : start - right
+        const source = scratch + (from as usize) * rowBytes + ((first as usize) << 2)
+        const bytes = ((end - start) as usize) << 2
+        if (mirrored) copyReversed(into + ((start as usize) << 2), source, bytes)
+        else copyFloats(into + ((start as usize) << 2), source, bytes)
       }
     }
   }
+}
+
+function copyReversed(into: usize, from: usize, bytes: usize): void {
+  let at: usize = 0
+  for (; at + 16 <= bytes; at += 16) {
+    const four = v128.load(from + bytes - 16 - at)
+    v128.store(into + at, v128.shuffle<f32>(four, four, 3, 2, 1, 0))
+  }
+  for (; at < bytes; at += 4) store<f32>(into + at, load<f32>(from + bytes - 4 - at))
+}
+
+// memory.copy is much slower on shared memory.
+function copyFloats(into: usize, from: usize, bytes: usize): void {
+  let at: usize = 0
+  for (; at + 16 <= bytes; at += 16) v128.store(into + at, v128.load(from + at))
+  for (; at < bytes; at += 4) store<f32>(into + at, load<f32>(from + at))
 }
