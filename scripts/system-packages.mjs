@@ -15,6 +15,7 @@ const systemParts = [
   { what: 'oneDNN', for: 'run', present: () => hasLibrary('libdnnl.so'), packages: [['libdnnl3.*', 'libdnnl3', 'libdnnl2']] },
   { what: 'Chromium', for: 'test', present: () => hasCommand('chromium'), packages: [['chromium']] },
   { what: 'iproute2', for: 'test', present: () => hasCommand('ip'), packages: [['iproute2']] },
+  { what: 'ffmpeg', for: 'slow test', present: () => hasCommand('ffmpeg'), packages: [['ffmpeg']] },
   { what: 'LaTeX', for: 'slow test', present: () => hasCommand('pdflatex'), packages: [['texlive-latex-recommended']] },
   {
     what: 'Mosquitto',

@@ -16,9 +16,10 @@ import type { RunOptions, TrainSpec } from './run/options/spec.ts'
 import { train as startTraining, type TrainRun } from './run/train.ts'
 import type { AgentRun, AgentSpec } from './run/agents/train-agent.ts'
 import { runWorkload as startWorkload } from './experiments/workloads/run.ts'
-import type { RowsOptions } from './experiments/workloads/train-on-rows.ts'
+import type { CollectionOptions, RowsOptions } from './experiments/workloads/train-on-rows.ts'
 import type { AnyWorkload, WorkloadOptions } from './experiments/workloads/workload.ts'
 import { withAutoResume } from './run/options/auto-resume.ts'
+import { type Collection, isCollection } from './data/media/collection.ts'
 
 /**
  * Trains an agent by acting in an environment.
@@ -67,6 +68,8 @@ export const fit: typeof startFit = async (given, last = {}) => {
  * ```
  */
 export function runWorkload(rows: Dataset, options?: RowsOptions & Stoppable, run?: RunOptions): Promise<TrainRun>
+/** Trains a network on the files of `data.readCollection`, and scores it on held-out ones, as `tutti run --data` does. @throws as `train` */
+export function runWorkload(files: Collection, options?: CollectionOptions & Stoppable, run?: RunOptions): Promise<TrainRun>
 /**
  * Runs a workload with a system on a fabric. `options` override the workload's hyperparameters. Pass `data` if the dataset is already
  * loaded. @throws as `train`
@@ -78,7 +81,7 @@ export function runWorkload(
   data?: Dataset,
 ): ReturnType<typeof startWorkload>
 export async function runWorkload(
-  what: string | AnyWorkload | Dataset,
+  what: string | AnyWorkload | Dataset | Collection,
   given?: RowsOptions,
   last: RunOptions = {},
   data?: Dataset,
@@ -86,6 +89,7 @@ export async function runWorkload(
   const [asked, run] = moveSignal('runWorkload', given, last)
   return await warnIfInterrupted('runWorkload', run, async () => {
     const options = await withAutoResume(asked)
+    if (isCollection(what)) return (await import('./public-collection.ts')).trainOnCollection(what, options as CollectionOptions, run)
     if (!isDataset(what)) return startWorkload(what, options, run, data)
     // These modules are imported late, so that importing the package stays fast.
     const { trainOnRows } = await import('./experiments/workloads/train-on-rows.ts')

@@ -15,6 +15,7 @@ export { type LoadArguments, type LoadOptions, whereIs } from './registry/load.t
 export { type DatasetId, datasetIds, registry, type RegistryRow } from './registry/registry.ts'
 export { resolveSource } from './registry/resolve-source.ts'
 
+export { readCollection } from './media/read-collection.ts'
 export type { ReadFileOptions } from './readers/read-file.ts'
 export type { BasketFileOptions } from './readers/read-baskets.ts'
 export { type ReaderId, readers } from './readers/index.ts'

@@ -55,6 +55,8 @@ export interface RowForm {
   readonly padding?: number
   /** Whether the model is pretrained, and thus large. It then runs on the faster backend, and its parameters are not copied. */
   readonly isPretrained?: boolean
+  /** Whether the model runs on the faster backend, although it is not pretrained (default: false). */
+  readonly choosesBackend?: boolean
   /** The user has never had access to the parameter values. */
   readonly isUnseen?: boolean
   /** The default of the option `batchSize`, if the rows need another one. */
@@ -114,7 +116,7 @@ export class Predictor implements AsyncDisposable {
     const graph = inferenceGraph(model)
     const batchSize = Math.min(asked, largestBatch(graph))
     const parameters: Record<string, F32> = {}
-    const packed = !isPretrained && isPacked(model) ? weightsOf(graph) : undefined
+    const packed = !isPretrained && !form.choosesBackend && isPacked(model) ? weightsOf(graph) : undefined
     for (const { name, shape } of graph.inputs) {
       if (!name.startsWith(parameterPrefix)) continue
       const given = requireValues(values, name.slice(parameterPrefix.length), elementsPerSample(shape)) as F32
@@ -124,7 +126,7 @@ export class Predictor implements AsyncDisposable {
     const executable = await compileByLength(model, inferenceGraph, padding, {
       batchSize,
       intraOpThreads,
-      ...((isPretrained || isLong(model)) && { driver: 'auto' }),
+      ...((isPretrained || form.choosesBackend || isLong(model)) && { driver: 'auto' }),
       weights: packed && Object.fromEntries(Object.entries(parameters).filter(([name]) => packed.has(name))),
     })
     try {

@@ -32,6 +32,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti export .* -o \S+\/( |$)/, 'needs the pretrained model; tests/connections/export.test.ts runs such commands'],
   [/runs\/from-pytorch/, 'needs Python; tests/connections/pytorch.test.ts runs that page'],
   [/ --remove-kits/, 'would delete the kits of this account; tests/ssh/kits.test.ts runs it'],
+  [/ --data clips |annotations\.json --model hf:/, 'needs ffmpeg, or a ResNet with all stages; tests/cli/media.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],
 ]

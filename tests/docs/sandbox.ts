@@ -7,6 +7,7 @@ import { HistGradientBoostingClassifier, Pipeline } from '../../dist/estimators/
 import { data, nn, TrainedModel } from '../../dist/index.js'
 import { reviewsCsv, writeEncoder } from '../pretrained/embedding-rows.ts'
 import { root } from './pages.ts'
+import { tones, wav, writePhotos, writeRecordings } from '../media/made-up.ts'
 
 /** Recreates the folder and enters it. It is inside the package, so that its code can import `tutti`. */
 export async function enterSandbox(name: string): Promise<string> {
@@ -32,6 +33,9 @@ export async function enterSandbox(name: string): Promise<string> {
   writeFileSync('hits.csv', 'query,passage\ngood film,the film was good\n')
   writeImages()
   await writePictures()
+  await writePhotos('photos', 6)
+  copyFileSync(writeRecordings('words', 15), 'recordings.csv')
+  writeFileSync('new.wav', wav(tones('ab')))
   writeModels()
   await writePipeline()
   return folder

@@ -109,7 +109,7 @@ export function formatSpread(share: number): string {
 
 /** Whether a metric is a fraction from 0 to 1 that is shown as a percentage. */
 export function isShareMetric(name: string): boolean {
-  return /accuracy|^(test|validation|train)?(precision|recall|f1|auc|miou|dice|explained)($|[-_])/i.test(name)
+  return /accuracy|^(word|character)ErrorRate$|^(test|validation|train)?(precision|recall|f1|auc|miou|dice|explained)($|[-_])/i.test(name)
 }
 
 /** A score: `98.71 %` for accuracy and similar metrics. Others get four digits, because similar models often differ only there. */
@@ -122,9 +122,15 @@ export function formatDeviation(name: string, deviation: number): string {
   return isShareMetric(name) ? formatPercent(deviation) : formatShort(deviation, 2)
 }
 
+const ownTitles = new Map([
+  ['meanIou', 'mean IoU'],
+  ['meanAp50', 'mean AP at IoU 0.5'],
+  ['meanAp', 'mean AP at IoU 0.5 to 0.95'],
+])
+
 /** `relativeError` → `relative error`. */
 export function metricTitle(name: string): string {
-  return name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
+  return ownTitles.get(name) ?? name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
 }
 
 /** `1 worker`, `1,200 rows`. */

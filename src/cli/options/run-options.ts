@@ -118,6 +118,7 @@ const rows = {
     doc: 'cross-entropy, binary-cross-entropy, mean-squared-error, or model for the output loss of an .onnx file (default: by the model and the target)',
     parse: parseOneOf(allLossNames),
   },
+  augment: { negated: true, doc: 'do not flip and shift the recordings or images of a collection in training', parse: parseBoolean },
   rows: { value: 'n', doc: 'use only the first n training rows (500, 10k, 1M)', parse: parseSize },
   ...ofTrain({ seed: {} }),
   set: {

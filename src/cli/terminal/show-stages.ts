@@ -8,8 +8,9 @@ import { createProgress, linePauseMs, type Progress } from './progress.ts'
 /** The tasks that do each kind of work. A stage has several passes, so its name alone would seem to start again and again. */
 const tasksByWork = {
   'reading the files': ['tableSplit'],
+  'decoding the files': ['decodeSplit'],
   'choosing rows': ['findKeys', 'countGroups', 'countPassing'],
-  'counting the classes': ['countClasses'],
+  'counting the classes': ['countClasses', 'countMaskValues'],
   'drawing a sample': ['copyPicked', 'sampleColumns'],
   'summarising the columns': ['summariseColumns', 'continueSums', 'sumSplitByClass', 'sumSplitProducts'],
   'preparing the rows': ['keepAndRun'],

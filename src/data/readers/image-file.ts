@@ -1,11 +1,13 @@
 /** Decodes one image file with sharp, which is loaded on demand because other formats do not need it. */
-import { readFile, stat } from 'node:fs/promises'
+import { statSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { DataError, messageOf } from '../../base/errors.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
 import { correctTiffColours } from './tiff-colours.ts'
+import type { Extent } from '../media/inputs/input-kind.ts'
 
 /** The formats that can be read, for errors. */
 export const imageFormats = 'PNG, JPEG, WebP, TIFF or GIF'
@@ -52,12 +54,16 @@ const mostDetail = 3
  * The image as a viewer shows it, upright and on a white background, resized for a model. The result has three planes.
  * @param content - The bytes of the image, if `file` is only its name
  */
-export async function resizedPixels(file: string, resize: ImageResize, content?: Uint8Array): Promise<ColourImage> {
+export async function resizedPixels(
+  file: string,
+  resize: ImageResize,
+  content?: Uint8Array,
+): Promise<ColourImage & { readonly extent: Extent }> {
   const sharp = await loadSharp()
   const bytes = content ?? (await bytesOf(file))
   try {
     const image = sharp(bytes, { ...decoding, autoOrient: true })
-    const { space, hasAlpha, autoOrient: upright } = await image.metadata()
+    const { space, hasAlpha, autoOrient: upright, orientation = 1 } = await image.metadata()
     const scaled = scaledSize(upright.height, upright.width, resize)
     const [height, width] = [Math.min(upright.height, mostDetail * scaled[0]), Math.min(upright.width, mostDetail * scaled[1])]
     if (upright.height * upright.width > mostExactPixels) image.resize(width, height, { fit: 'fill' })
@@ -65,7 +71,55 @@ export async function resizedPixels(file: string, resize: ImageResize, content?:
     const whole = await pixelsOf(image, space, bytes)
     const data = new Uint8Array(3 * resize.size[0] * resize.size[1])
     imageResizer({ ...whole, channels: 3, isInterleaved: true }, resize, scaled)(whole.data, data)
-    return { data, height: resize.size[0], width: resize.size[1] }
+    return { data, height: resize.size[0], width: resize.size[1], extent: { ...upright, orientation } }
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/** The image as a viewer shows it, stretched by the decoder. That is several times faster than the arithmetic of Pillow. */
+export async function stretchedPixels(content: Uint8Array, file: string, [height, width]: ImageResize['size']) {
+  const sharp = await loadSharp()
+  try {
+    const image = sharp(content, { ...decoding, autoOrient: true })
+    const { space, autoOrient: upright, orientation = 1 } = await image.metadata()
+    image.flatten({ background: 'white' }).resize(width, height, { fit: 'fill', kernel: 'linear' })
+    return { ...(await pixelsOf(image, space, content)), extent: { ...upright, orientation } }
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/** Reads only the header of an image. */
+export async function extentOf(content: Uint8Array, file: string): Promise<Extent> {
+  const sharp = await loadSharp()
+  try {
+    const { autoOrient: upright, orientation = 1 } = await sharp(content, decoding).metadata()
+    return { ...upright, orientation }
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/** The image as a viewer shows it, for drawing on. */
+export async function viewedImage(content: Uint8Array): Promise<Image> {
+  return (await loadSharp())(content, { failOn: decoding.failOn, autoOrient: true }).flatten({ background: 'white' })
+}
+
+/** The pixels of a mask: one grey level of 8 or 16 bits, or three bytes of a colour. Transparent pixels are black. */
+export async function labelPixels(content: Uint8Array, file: string) {
+  const sharp = await loadSharp()
+  try {
+    const image = sharp(content, { ...decoding, autoOrient: true })
+    const { space, format } = await image.metadata()
+    const isDeep = space === 'grey16'
+    const { data, info } = await image
+      .flatten({ background: 'black' })
+      .toColourspace(isDeep || space === 'b-w' ? space : 'srgb')
+      .raw({ depth: isDeep ? 'ushort' : 'uchar' })
+      .toBuffer({ resolveWithObject: true })
+    const { width, height, channels } = info
+    return { data: isDeep ? new Uint16Array(Uint8Array.from(data).buffer) : data, width, height, channels, isLossy: format === 'jpeg' }
   } catch (error) {
     throw unreadable(file, error)
   }
@@ -73,13 +127,19 @@ export async function resizedPixels(file: string, resize: ImageResize, content?:
 
 /** sharp gets the bytes instead of the name, because it would remember an earlier file of that name. */
 async function bytesOf(path: string): Promise<Uint8Array> {
+  requirePlainFile(path)
+  return await readFile(path).catch((error: unknown) => Promise.reject(openFault(path, error)))
+}
+
+/** Opening a pipe would wait for a writer. @throws {DataError} unless the path names a file */
+export function requirePlainFile(path: string): void {
   try {
-    const found = await stat(path)
-    if (found.isFile()) return await readFile(path)
+    const found = statSync(path)
+    if (found.isFile()) return
     const [got, mend] = found.isDirectory()
-      ? ['a folder', 'read it with data.readFile(folder, { resize: model.table.image })']
-      : ['a pipe or a device', 'save the image first']
-    throw fileFault({ area: 'images', path, what: 'cannot be opened', expected: 'an image file', got, mend })
+      ? ['a folder', 'list its files, or read images with data.readFile(folder, { resize: model.table.image })']
+      : ['a pipe or a device', 'save it as a file first']
+    throw fileFault({ area: 'data', path, what: 'cannot be opened', expected: 'a file', got, mend })
   } catch (error) {
     throw openFault(path, error)
   }
@@ -104,9 +164,14 @@ function unreadable(path: string, error: unknown): Error {
   return faultAt({ area: 'images', path }, 'the image cannot be read', `a complete ${imageFormats} image`, got, mend, error)
 }
 
-/** Collects the images that cannot be read, so that one broken photo does not end the reading of a folder. */
-export class BrokenImages {
+/** Collects the files that cannot be read, so that one broken photo does not end the reading of a folder. */
+export class BrokenFiles {
   readonly #errors = new Map<string, DataError>()
+  readonly #noun: string
+
+  constructor(noun = 'image') {
+    this.#noun = noun
+  }
 
   get files(): readonly string[] {
     return [...this.#errors.keys()].sort()
@@ -120,7 +185,8 @@ export class BrokenImages {
   get note(): string | undefined {
     const { files } = this
     if (files.length === 0) return undefined
-    return shownText(`images that cannot be read are left out, here ${files.length}: ${listed(files)} (save them again as PNG or JPEG)`)
+    const fix = this.#noun === 'image' ? 'save them again as PNG or JPEG' : 'fetch them again'
+    return shownText(`${this.#noun}s that cannot be read are left out, here ${files.length}: ${listed(files)} (${fix})`)
   }
 
   /** Returns undefined if the file is broken. */
@@ -146,4 +212,17 @@ function screenColours(inks: Uint8Array): Uint8Array {
     }
   }
   return colours
+}
+
+/** Converts pixels of red, green and blue to three planes, or to one of grey. */
+export function asPlanes(data: Uint8Array, channels: 1 | 3, into: Uint8Array): Uint8Array {
+  let at = 0
+  if (channels === 1) for (let from = 0; from < data.length; from += 3) into[at++] = luma(data[from], data[from + 1], data[from + 2])
+  else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) into[at++] = data[from]
+  return into
+}
+
+/** The brightness of a colour by ITU-R BT.601, rounded as in Pillow. */
+function luma(red: number, green: number, blue: number): number {
+  return (19_595 * red + 38_470 * green + 7471 * blue + 32_768) >> 16
 }

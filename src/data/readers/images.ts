@@ -1,5 +1,4 @@
-import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs'
-import { basename, dirname, join, relative, sep } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { grouped } from '../../base/text/format.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
@@ -8,13 +7,14 @@ import type { Dataset, Tensor } from '../dataset.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { faultAt, fileFault } from '../files/file-fault.ts'
-import { imageFile, isFolder } from '../files/part-files.ts'
+import { imageFile } from '../files/part-files.ts'
 import { type ImageResize, resizeKind } from '../image-resize.ts'
 import { changeDataset, makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
-import { BrokenImages, type ColourImage, imageFormats, resizedPixels, storedPixels } from './image-file.ts'
+import { asPlanes, BrokenFiles, type ColourImage, imageFormats, resizedPixels, storedPixels } from './image-file.ts'
 import { type Reader, type ReadOptions, readOptions, textList } from './reader.ts'
+import { entriesOf, foldersFrom, subfolders } from '../files/folder-entries.ts'
 
 /** Options for reading a folder of images. */
 export interface ImagesOptions extends ReadOptions {
@@ -67,7 +67,7 @@ export const images: Reader<ImagesOptions> = {
 async function readImages(path: string, options: ImagesOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   if (options.resize && (options.size !== undefined || options.channels === 1))
     throw new ConfigError('images: resize sets the size and the channels — expected neither size nor channels with it (leave them out)')
-  const broken = new BrokenImages()
+  const broken = new BrokenFiles()
   const skipped = new Set(options.skipFiles?.map((name) => join(path, name)))
   const dataset = await readSplits(path, options, { ...context, broken, skipped })
   if (broken.note === undefined) return dataset
@@ -80,7 +80,7 @@ async function readImages(path: string, options: ImagesOptions = {}, context: Re
 }
 
 interface Reading extends ReadContext {
-  readonly broken: BrokenImages
+  readonly broken: BrokenFiles
   readonly skipped: ReadonlySet<string>
 }
 
@@ -192,18 +192,6 @@ async function decodeAll(files: readonly string[], options: ImagesOptions, conte
   return writer.finish([channels, height, width])
 }
 
-function asPlanes(data: Uint8Array, channels: 1 | 3, into: Uint8Array): Uint8Array {
-  let at = 0
-  if (channels === 1) for (let from = 0; from < data.length; from += 3) into[at++] = luma(data[from], data[from + 1], data[from + 2])
-  else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) into[at++] = data[from]
-  return into
-}
-
-/** The brightness of a colour by ITU-R BT.601, rounded as in Pillow. */
-function luma(red: number, green: number, blue: number): number {
-  return (19_595 * red + 38_470 * green + 7471 * blue + 32_768) >> 16
-}
-
 /** The images that are directly in a folder, and those in its folder `unlabelled`. */
 function unlabelledIn(folder: string): readonly string[] {
   const below = subfolders(folder).filter((name) => unlabelledFolder.test(name))
@@ -211,29 +199,8 @@ function unlabelledIn(folder: string): readonly string[] {
 }
 
 /** The images in a folder and in all folders below it, sorted by name. */
-export function imagesBelow(folder: string): readonly string[] {
+function imagesBelow(folder: string): readonly string[] {
   return foldersFrom(folder).flatMap(filesIn)
-}
-
-/** A folder and all folders below it. */
-export function foldersFrom(folder: string, seen = new Set<string>()): readonly string[] {
-  const below = subfolders(folder)
-  const real = realpathSync.native(folder)
-  if (seen.has(real)) return []
-  seen.add(real)
-  return [folder, ...below.flatMap((name) => foldersFrom(join(folder, name), seen))]
-}
-
-/** The names of the folders in a folder. A link counts, unless it leads above or into this folder, which would repeat images. */
-function subfolders(folder: string): readonly string[] {
-  const leadsElsewhere = (link: string): boolean => {
-    const [own, target] = [folder, link].map((path) => join(realpathSync.native(path), sep))
-    return !own.startsWith(target) && !target.startsWith(own)
-  }
-  const isLinked = (path: string): boolean => !imageFile.test(path) && isFolder(path) && leadsElsewhere(path)
-  return entriesOf(folder)
-    .filter((entry) => entry.isDirectory() || (entry.isSymbolicLink() && isLinked(join(folder, entry.name))))
-    .map(({ name }) => name)
 }
 
 /** Says how many photos in these folders have a format that is not read. Undefined if there are none. */
@@ -256,13 +223,4 @@ function filesIn(folder: string): readonly string[] {
   return entriesOf(folder)
     .filter((entry) => imageFile.test(entry.name) && !entry.isDirectory())
     .map(({ name }) => join(folder, name))
-}
-
-/** The entries of a folder, sorted by name, without hidden ones. */
-function entriesOf(folder: string): readonly Dirent[] {
-  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
-    throw faultAt({ area: 'images', path: folder }, 'cannot be opened', 'a folder of images', 'no folder', 'check the path')
-  return readdirSync(folder, { withFileTypes: true })
-    .filter(({ name }) => !name.startsWith('.'))
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
 }

@@ -11,7 +11,7 @@ export interface Column {
   /** The exact type of a column from a typed file, with the types of its children. */
   readonly schema?: readonly SchemaElement[] | undefined
   /** Set for the texts of a model. CSV does not report their protection against formulas, and always quotes a continuation. */
-  readonly predicted?: 'class' | 'labels' | 'continuation'
+  readonly predicted?: 'class' | 'labels' | 'continuation' | 'text' | 'boxes' | 'mask'
 }
 
 /** One cell for each column. A missing value is null or undefined. */

@@ -3,6 +3,8 @@ import type { F32, I32 } from '../../base/memory/dtype.ts'
 import { word } from '../../base/rng.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
+import { gridPlanes, numGridPlanes } from '../../data/media/targets/grid-planes.ts'
+import { unlabelled } from '../../data/rows/unlabelled.ts'
 
 /** Random changes to training images, as plain data. Test images are not changed. */
 export interface AugmentationSpec {
@@ -10,6 +12,24 @@ export interface AugmentationSpec {
   readonly flip?: boolean
   /** Shifts each image by up to this many pixels along both axes, and fills the gap with a stored 0 (default: 0). */
   readonly shift?: number
+  /** Moves the target with its image: a `mask` with one class per pixel, or the grid of `boxes` of a collection (default: none). */
+  readonly target?: 'mask' | 'boxes'
+}
+
+/** The planes of a target, the value of an uncovered cell, and the plane whose sign changes in a mirror. */
+const targetForms = {
+  mask: { planes: 1, blank: unlabelled, signed: -1 },
+  boxes: { planes: numGridPlanes, blank: 0, signed: gridPlanes.x },
+} as const
+
+/** The pixels along one side of a cell of the target. Undefined if its `length` values do not cover the image evenly. */
+export function targetStride(
+  target: keyof typeof targetForms,
+  [, height = 0, width = 0]: readonly number[],
+  length: number,
+): number | undefined {
+  const stride = Math.sqrt((targetForms[target].planes * height * width) / length)
+  return Number.isInteger(stride) && height % stride === 0 && width % stride === 0 ? stride : undefined
 }
 
 /** The random stream for augmentation. */
@@ -17,32 +37,53 @@ const augmentationStream = 90
 
 /** Augments the images of a batch. The changes depend only on the seed, the epoch and the row, not on the rank. */
 export class Augmentation {
-  readonly #spec: Required<AugmentationSpec>
+  readonly #spec: AugmentationSpec
   readonly #shape: readonly [number, number, number]
   readonly #seed: number
   readonly #moves: I32
   readonly #scratch: F32
 
-  /** @param shape - The channels, height and width of an image @param rows - The batch size */
-  constructor(spec: AugmentationSpec, shape: readonly [number, number, number], seed: number, rows: number, allocate: Allocate) {
-    const { flip = false, shift = 0 } = spec
-    this.#spec = { flip, shift }
-    this.#shape = shape
+  /** @param shape - The channels, height and width of an image. A clip also has frames, which all move alike @param rows - The batch size */
+  constructor(spec: AugmentationSpec, shape: readonly number[], seed: number, rows: number, allocate: Allocate) {
+    this.#spec = spec
+    this.#shape = [shape.slice(0, -2).reduce((a, b) => a * b), shape.at(-2)!, shape.at(-1)!]
     this.#seed = seed
     this.#moves = allocate('int32', 3 * rows, 'moves of images')
-    this.#scratch = allocate('float32', shape[1] * shape[2], 'one plane of an image')
+    this.#scratch = allocate('float32', this.#shape[1] * this.#shape[2], 'one plane of an image')
   }
 
   /** @param blank - The value of a stored 0 after normalisation */
   apply(kernels: Kernels, batch: BatchBuffers, epoch: number, blank: number): void {
-    const { flip, shift } = this.#spec
+    const { flip, target } = this.#spec
+    // A target can only move by whole cells.
+    const stride = target ? targetStride(target, this.#shape, batch.target.length / batch.rows.length)! : 1
+    const shift = Math.floor((this.#spec.shift ?? 0) / stride)
     const places = 2 * shift + 1
     batch.rows.forEach((row, i) => {
       const drawn = (j: number): number => word(this.#seed, augmentationStream, row, 4 * epoch + j)
       this.#moves[3 * i] = flip ? drawn(0) >>> 31 : 0
-      this.#moves[3 * i + 1] = (drawn(1) % places) - shift
-      this.#moves[3 * i + 2] = (drawn(2) % places) - shift
+      this.#moves[3 * i + 1] = stride * ((drawn(1) % places) - shift)
+      this.#moves[3 * i + 2] = stride * ((drawn(2) % places) - shift)
     })
     kernels.flipShift(batch.features as Float32Array, this.#shape, this.#moves, blank, this.#scratch)
+    if (target) this.#moveTargets(batch.target, target, stride)
+  }
+
+  #moveTargets(values: BatchBuffers['target'], target: keyof typeof targetForms, stride: number): void {
+    const { planes, blank, signed } = targetForms[target]
+    const height = this.#shape[1] / stride
+    const width = this.#shape[2] / stride
+    const before = this.#scratch
+    for (let plane = 0, at = 0; at < values.length; plane++) {
+      const move = 3 * Math.floor(plane / planes)
+      const isMirrored = this.#moves[move] === 1
+      const down = this.#moves[move + 1]! / stride
+      const right = this.#moves[move + 2]! / stride
+      const sign = isMirrored && plane % planes === signed ? -1 : 1
+      for (let cell = 0; cell < height * width; cell++) before[cell] = sign * values[at + cell]!
+      for (let y = 0 - down; y < height - down; y++)
+        for (let x = 0 - right; x < width - right; x++)
+          values[at++] = y >= 0 && y < height && x >= 0 && x < width ? before[y * width + (isMirrored ? width - 1 - x : x)]! : blank
+    }
   }
 }

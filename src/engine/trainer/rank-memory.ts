@@ -41,7 +41,7 @@ const numEvaluationRows = ({ validation, test }: TrainJob): number => (validatio
 export function layOutStaging(job: TrainJob, rank: number, worldSize: number, allocate: Allocate) {
   const rows = frameRows(job, worldSize, rank)
   const { shape, dtype } = inputType(Object.values(job.model.inputs)[0] as InputSpec)
-  const augmentation = job.augmentation && new Augmentation(job.augmentation, shape as [number, number, number], job.seed, rows, allocate)
+  const augmentation = job.augmentation && new Augmentation(job.augmentation, shape, job.seed, rows, allocate)
   const features = { dtype, width: job.rows.width }
   const target = { dtype: job.loss === 'cross-entropy' ? 'int32' : 'float32', width: job.rows.targetWidth } as const
   const staging: Staging = {

@@ -1,12 +1,13 @@
 import { setImmediate } from 'node:timers/promises'
-import { ConfigError } from '../../base/errors.ts'
-import type { ImageResize } from '../../data/image-resize.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
+import type { Media } from '../../data/media/targets/target-kind.ts'
 import { CellFormats } from '../../data/preprocessing/cell-formats.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { type Answerer, type AnswerOptions, answerBlock, type Block } from '../../nn/inference/answerer.ts'
 import type { Answers } from '../../nn/inference/prediction.ts'
 import { decideDates, inWhole, readRows, readTexts } from '../../nn/inference/read-rows.ts'
 import { blockRowsFor } from './file-reading.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 
 /** Predicts the rows of a request in short blocks, so that other requests get their turn. @throws {DataError} naming a bad row */
 export async function answerList(
@@ -26,7 +27,7 @@ export async function answerList(
     for (start = 0; start === 0 || start < rows.length; start += size) {
       if (start > 0) await setImmediate()
       const some = rows.slice(start, start + size)
-      const block = inputs.kind === 'images' ? await imageOf(some[0], start, inputs.resize, notes) : readRows(inputs, some, notes, formats)
+      const block = inputs.kind === 'files' ? contentOf(some[0], start, inputs.media, notes) : readRows(inputs, some, notes, formats)
       onAnswers(await answerBlock(model, block, options, notes))
     }
   } catch (error) {
@@ -36,15 +37,17 @@ export async function answerList(
 
 function blockRowsOf({ inputs, task }: Answerer): number {
   // The random numbers of a generated text depend on its place in the block.
-  if (inputs.kind === 'images' || task === 'texts') return 1
+  if (inputs.kind === 'files' || task === 'texts') return 1
   if (inputs.kind === 'texts') return 64
   return 'width' in inputs ? blockRowsFor(inputs.width, inputs.kind === 'numbers' ? 256 : 1024) : Number.POSITIVE_INFINITY
 }
 
-/** A row has the bytes of an image, or their base64. It is never the name of a file, because it may come from another machine. */
-async function imageOf(given: unknown, row: number, resize: ImageResize, notes: RowNotes): Promise<Block> {
-  const { resizedPixels } = await import('../../data/readers/image-file.ts')
-  const base64 = (): string => readTexts({ column: 'image' }, [given], notes).values[0].replace(/^data:[^,]{0,99},/, '')
-  const { data } = await resizedPixels(`row ${row}`, resize, given instanceof Buffer ? given : Buffer.from(base64(), 'base64'))
-  return { rows: 1, values: Float32Array.from(data, (byte) => byte / 255) }
+/** A row has the bytes of a file, or their base64. It is never the name of a file, because it may come from another machine. */
+function contentOf(given: unknown, row: number, { input }: Media, notes: RowNotes): Block {
+  const path = `row ${row}`
+  if (given instanceof Buffer) return { rows: 1, files: [{ path, content: given }] }
+  const text = readTexts({ column: input.kind }, [given], notes).values[0].replace(/^data:[^,]{0,99},/, '')
+  if (text.includes('.'))
+    throw new DataError(faultText(`predict: ${path} cannot be read`, 'the content of a file in base64', 'a name', 'send the file itself'))
+  return { rows: 1, files: [{ path, content: Buffer.from(text, 'base64') }] }
 }

@@ -7,6 +7,7 @@ import { type FilledColumn, mapCells } from '../../data/tables/cells.ts'
 import { type Column, distinctColumns } from '../../data/tables/columns.ts'
 import { type Answers, predictionsOf, probabilitiesOfAll, shortest, toDigits } from '../../nn/inference/prediction.ts'
 import type { Opened } from './open-answerer.ts'
+import type { Finding } from '../../data/media/targets/target-kind.ts'
 
 export interface AnswerShape {
   /** The number of most likely classes per row (default: 1). */
@@ -33,11 +34,18 @@ export function answerTable(answers: Answers, { kind, answerer }: Opened, shape:
     throw new ConfigError(faultText(what, 'a classifier with a probability for each class', 'another model', 'leave the flag out'))
   }
   if (texts) return [{ column: { name: 'continuation', type: 'text', predicted: 'continuation' }, cells: { values: texts } }]
+  if (answers.findings) return [findingColumn(answers.findings)]
   if (answers.labels) return labelColumns(answers, answers.labels)
   if (!classes) return valueColumns(answers)
   // The classes of a network that are named 0, 1, 2, … are printed as numbers.
   const isNumbered = kind === 'network' && classes.every((name, at) => name === String(at))
   return classColumns(answers, isNumbered ? upTo(classes.length) : classes, shape)
+}
+
+/** The cells of boxes and masks are objects, which a table of texts gets as JSON. */
+function findingColumn(findings: readonly Finding[]): FilledColumn {
+  const name = Object.keys(findings[0])[0] as keyof Finding
+  return { column: { name, type: 'text', predicted: name }, cells: { values: findings.map((finding) => finding[name]) } }
 }
 
 const numbers = (name: string, values: ArrayLike<unknown>): FilledColumn => ({ column: { name, type: 'number' }, cells: { values } })

@@ -8,7 +8,6 @@ import { isSparse } from '../../data/sparse.ts'
 import type { Answerer, Block, ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import { blockRowsFor, type FileBlock, type FileContext, type FileReading, rowOptions } from './file-reading.ts'
-import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import { headerOf, columnNames } from './kept-columns.ts'
 import { hasRecords, recordBlocks, type RecordFormats, recordFormats, hasListsOf } from './record-blocks.ts'
 import { optionsFor, rowBlocks, type RowOptions, withDelimiter } from './row-blocks.ts'
@@ -35,7 +34,7 @@ export async function* fileBlocks(file: string, model: Answerer, reading: FileRe
   const { inputs, task } = model
   const { batchSize } = reading
   const { notes, onGuess, ...plain } = context
-  if (inputs.kind === 'images') return yield* imageBlocks(file, inputs.resize, batchSize ?? imageBlockRows, plain, onGuess)
+  if (inputs.kind === 'files') return yield* (await import('./media-blocks.ts')).mediaBlocks(file, inputs.media, reading, context)
   if (inputs.kind === 'texts') {
     const blockRows = task === 'texts' ? (batchSize ?? promptRows) : Math.max(textRows, batchSize ?? 0)
     return yield* textBlocks(

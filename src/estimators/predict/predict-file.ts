@@ -70,7 +70,8 @@ export async function predictFile(
   const notes: string[] = []
   const note = (line: string): void => void notes.push(line)
   // The batches have the size of the command, so that the last digits agree.
-  const network = opened.kind === 'network' && (opened.model.origin || opened.model.table.text) ? {} : { batchSize: 256 }
+  const network =
+    opened.kind === 'network' && (opened.model.origin || opened.model.table.text || opened.model.table.media) ? {} : { batchSize: 256 }
   await using sink = await openSink(output, [path], { note })
   await using job = new RowJob(opened, { spread: present(spread), asked: { network }, signal, onGuess: note })
   await writeAnswers(job, [path], { ...network, probabilityOf, text, ...(keep === 'all' ? { keepAll: true } : { keep }) }, sink)
@@ -88,11 +89,11 @@ async function copyOf(address: string, signal: AbortSignal | undefined) {
   return (await import('../../data/remote/local-copy.ts')).localCopy(address, present({ signal }))
 }
 
-function requireFit({ answerer: { name, inputs } }: Opened, { text, keep }: PredictFileOptions): void {
+function requireFit({ answerer: { name, inputs } }: Opened, { text }: PredictFileOptions): void {
   if (inputs.kind === 'series')
     throw new ConfigError('predictFile: the rows of a forecast depend on each other — expected a model of single rows (use predictRows)')
-  const unused = text !== undefined && inputs.kind !== 'texts' ? 'text' : keep && inputs.kind === 'images' && 'keep'
-  if (unused) throw new ConfigError(`predictFile: ${unused} does not apply to ${name}, which reads ${inputs.kind} (leave it out)`)
+  if (text !== undefined && inputs.kind !== 'texts')
+    throw new ConfigError(`predictFile: text does not apply to ${name}, which reads ${inputs.kind} (leave it out)`)
 }
 
 function requireFreeOutput(output: string, inputs: readonly string[]): void {

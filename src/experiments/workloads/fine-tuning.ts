@@ -40,11 +40,7 @@ export function fineTuningWorkload(
   const headed = continuesTexts ? given : chooseHead(given, data, { loss: objective.loss, isAsked: train?.loss !== undefined, seed })
   // The statistics of a few small batches are far worse than those that a batch norm has learned.
   const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))
-  const patterns = [
-    ...(isOwnModule(given) ? [] : statistics),
-    ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern)),
-  ]
-  const frozen = patterns.length === 0 ? headed : headed.freeze(patterns)
+  const frozen = withFrozen(headed, [...(isOwnModule(given) ? [] : statistics), ...freeze])
   const model = adapt === undefined ? frozen : frozen.adapt({ rank: adapt, seed })
 
   const { epochs, batchRows, batches, warmup, weightDecay, evaluations, rounds } = ownDefaults.fineTuning
@@ -67,6 +63,12 @@ export function fineTuningWorkload(
   return { workload, data, hasNewHead: headed !== given }
 }
 
+/** @param freeze - Patterns of parameters. `body` means all but the head */
+export function withFrozen(trained: TrainedModel, freeze: readonly string[]): TrainedModel {
+  const patterns = freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(trained) : pattern))
+  return patterns.length === 0 ? trained : trained.freeze(patterns)
+}
+
 /** The user's PyTorch module may never have been trained, so it updates its statistics as it does there. */
 const isOwnModule = (trained: TrainedModel): boolean => isFromPyTorch(trained) && !trained.origin
 
@@ -75,7 +77,8 @@ function bodyOf(trained: TrainedModel): string[] {
   const { parameters, graph } = trained.model
   const last = isOwnModule(trained) ? graph.nodes.findLast(({ op }) => op === 'matmul' || op === 'conv')?.layer : undefined
   const ofLast = last === undefined ? [] : [`${last}.weight`, `${last}.bias`]
-  return parameters.map(({ name }) => name).filter((name) => !isOfHead(name) && !ofLast.includes(name))
+  const isForFiles = (name: string): boolean => trained.table.media?.target !== undefined && name.startsWith('head.')
+  return parameters.map(({ name }) => name).filter((name) => !isOfHead(name) && !isForFiles(name) && !ofLast.includes(name))
 }
 
 /** The fewer pretrained values are trained, the higher the rate can be. */

@@ -72,6 +72,19 @@ export const ownDefaults = {
     /** The most rows that are held out. */
     testRows: 1000,
   },
+  /** The network for recordings, images and clips, and its training with AdamW. */
+  media: {
+    name: 'media-cnn',
+    /** For a new network or head, and for a network that the user has given. */
+    learningRates: { new: 0.005, given: 0.001 },
+    weightDecay: 0.05,
+    warmupSteps: 30,
+    batchRows: { audio: 16, image: 8, video: 8 },
+    /** A run ends after this many steps or floating-point operations, as long as the number of epochs stays within `epochs`. */
+    steps: 2000,
+    flops: 3e12,
+    epochs: { least: 8, most: 100 },
+  },
 } as const
 
 /** The model that `mlp` means, and that a saved run used if its settings name no model. */

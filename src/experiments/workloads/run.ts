@@ -38,6 +38,7 @@ import {
 import { requireTaken, type WorkloadOptions } from './workload.ts'
 import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 import { checkHostsOf, expectedWorkers } from '../../run/launch/check-hosts-of.ts'
+import { present } from '../../base/present.ts'
 
 export type { WorkloadOptions }
 
@@ -97,7 +98,12 @@ export async function runWorkload(
   } else if (workload.kind === 'deep' && workload.scoreModel && summary.status === 'done' && isScorable) {
     const values = Object.fromEntries(Object.entries(state).map(([name, tensor]) => [name, tensor.values as Float32Array]))
     const given = workload.model(dataset) as Model | TrainedModel
-    const model = given instanceof TrainedModel ? new TrainedModel(given.model, values, given.table) : new TrainedModel(given, values)
+    // The classes of a collection come from its rows.
+    const classes = given instanceof TrainedModel && given.table.media && present({ classes: dataset.classes })
+    const model =
+      given instanceof TrainedModel
+        ? new TrainedModel(given.model, values, { ...classes, ...given.table })
+        : new TrainedModel(given, values)
     const { partition } = { ...workload.recipe, ...options.train }
     const finished = { ...run, epochs: summary.epochs, out: options.out, config, data: dataset, partition }
     scored = await workload.scoreModel(model, dataset.test!, finished)

@@ -14,6 +14,7 @@ import { findSystem } from '../../systems/index.ts'
 import { resumesOlderRun } from '../../run/launch/same-rows.ts'
 import { olderModel } from '../../run/prepare/older-model.ts'
 import { pairColumns, translatorWorkload } from './translator.ts'
+import type { Model } from '../../nn/model.ts'
 
 /** Options of `runWorkload` for your own dataset. */
 export interface RowsOptions extends FineTuning {
@@ -21,7 +22,17 @@ export interface RowsOptions extends FineTuning {
   readonly model?: string | TrainSpec['model']
 }
 
-const patterns = { expected: "a list of patterns, such as ['body']", fits: Array.isArray }
+/** Options of `runWorkload` for a collection of files. */
+export interface CollectionOptions extends FineTuning {
+  /** The network to train (default: a new one for the files and their labels). */
+  readonly model?: Model | TrainedModel
+  /** For a new network: the longer side of its images or clips, in pixels. */
+  readonly imageSize?: number
+  /** Whether the training rows are flipped and shifted (default: true). */
+  readonly augment?: boolean
+}
+
+export const patterns = { expected: "a list of patterns, such as ['body']", fits: Array.isArray }
 
 /**
  * Trains a network on the user's dataset, with the recipes of `tutti run --data`.

@@ -6,7 +6,8 @@
  *     a file ───────────────── fileBlocks ──┘
  */
 import type { Dataset } from '../../data/dataset.ts'
-import type { ImageResize } from '../../data/image-resize.ts'
+import type { MediaFile } from '../../data/media/media-file.ts'
+import type { Media } from '../../data/media/targets/target-kind.ts'
 import type { ColumnBlock, TrainedColumns } from '../../data/preprocessing/column-block.ts'
 import { type RowCheck, RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
@@ -52,9 +53,10 @@ export interface TextInputs {
   readonly isExact?: boolean | undefined
 }
 
-export interface ImageInputs {
-  readonly kind: 'images'
-  readonly resize: ImageResize
+/** A row is a recording, an image or a clip. */
+export interface FileInputs {
+  readonly kind: 'files'
+  readonly media: Media
 }
 
 /** The rows continue time series. They depend on each other, so they form one block, which may be empty. */
@@ -75,7 +77,7 @@ export interface OtherInputs {
   readonly names: readonly string[]
 }
 
-export type Inputs = NumberInputs | ColumnInputs | TextInputs | ImageInputs | SeriesInputs | OtherInputs
+export type Inputs = NumberInputs | ColumnInputs | TextInputs | FileInputs | SeriesInputs | OtherInputs
 
 /** Rows that need no matching: numbers in row-major order, or texts. */
 export interface ValueBlock<Values = ArrayLike<number> | readonly string[]> {
@@ -89,8 +91,16 @@ export interface GivenBlock {
   readonly given: object
 }
 
+/** Files that the answerer decodes. */
+export interface MediaBlock {
+  readonly rows: number
+  readonly files: readonly MediaFile[]
+  /** Whether a file that cannot be read gets a note instead of an answer (default: false). */
+  readonly skipsBroken?: boolean
+}
+
 /** The rows that a model predicts at once. A table stays a dataset if it is sparse or very wide, or if a script gave it so. */
-export type Block = ColumnBlock | ValueBlock | Dataset | GivenBlock
+export type Block = ColumnBlock | ValueBlock | Dataset | GivenBlock | MediaBlock
 
 export interface AnswerOptions {
   /** The options for a network. */
@@ -98,6 +108,8 @@ export interface AnswerOptions {
   readonly forecast?: { readonly horizon?: number | undefined; readonly level?: number | undefined }
   /** `raw` gives the outputs even of a classifier. `detailed` adds the scores of outliers and the probabilities of clusters. */
   readonly form?: 'raw' | 'detailed' | undefined
+  /** The lowest score of a box. */
+  readonly minScore?: number | undefined
 }
 
 export interface Answerer {

@@ -13,7 +13,7 @@ import type { ExportOptions } from '../onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../predictor.ts'
 import { labelProbabilities, probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../scores.ts'
 import { predictsTokens, stepsOf } from '../shorten.ts'
-import { imageBatches, imageBatchSize } from '../pretrained/image-rows.ts'
+import { imageBatchSize } from '../pretrained/image-rows.ts'
 import { areTokens, inputTexts, paddedRows, tokensOf } from '../pretrained/text-rows.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { alignColumns, alignedValues } from '../../data/preprocessing/align-columns.ts'
@@ -23,6 +23,7 @@ import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { joinedInputs } from '../join-inputs.ts'
 import { type ColumnBlock, isColumnBlock, namedColumns } from '../../data/preprocessing/column-block.ts'
 import { checkedCells } from '../../data/preprocessing/checked-rows.ts'
+import { mediaBatches, mediaOf } from '../media/media-of.ts'
 
 /** The columns, preprocessing and classes of the training rows, if they had any. */
 export type ModelTable = ExportOptions
@@ -35,7 +36,9 @@ export function tableOfRows(data: Dataset): ModelTable {
 }
 
 /** The conversions of input rows and of predictions for a model with this table. */
-export function rowForm(model: Model, { classes, labels, columns, preparation, scaled, origin, text, image }: ModelTable): RowForm {
+export function rowForm(model: Model, table: ModelTable): RowForm {
+  const { classes, labels, columns, preparation, scaled, origin, text } = table
+  const media = mediaOf(table)
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const scores = scoresOf(model)
   const columnNames = columns?.map(({ name }) => name)
@@ -57,7 +60,7 @@ export function rowForm(model: Model, { classes, labels, columns, preparation, s
   return {
     isPretrained: origin !== undefined,
     ...(text && !predictsTokens(model) && { padding: text.padding }),
-    ...(image && { batchSize: imageBatchSize, batches: (rows, batchSize) => imageBatches(rows, image, batchSize) }),
+    ...(media && { choosesBackend: true, batchSize: imageBatchSize, batches: (rows, batchSize) => mediaBatches(rows, media, batchSize) }),
     read(rows) {
       if (text && !areTokens(rows)) return paddedRows(tokensOf(inputTexts(rows, text), text, stepsOf(model)), stepsOf(model), text.padding)
       const elements = elementsOf(rows)

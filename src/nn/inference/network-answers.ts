@@ -2,13 +2,15 @@ import { upTo } from '../../base/up-to.ts'
 import { elementsPerSample, outputNamed, elementCount } from '../graph/graph.ts'
 import { type Model, inputType } from '../model.ts'
 import type { Predictions } from '../predictor.ts'
-import { scoresOf } from '../scores.ts'
+import { labelProbabilities, scoresOf } from '../scores.ts'
 import type { ModelTable } from './model-rows.ts'
 import type { Answers } from './prediction.ts'
 import { type Answerer, type AnswerOptions, columnInputs, type Inputs, type NumberInputs } from './answerer.ts'
 import { generates } from './generation/generates.ts'
 import { namedColumns } from '../../data/preprocessing/column-block.ts'
 import { namedInputs } from './match-arrays.ts'
+import { areFiles, mediaOf } from '../media/media-of.ts'
+import type { F32 } from '../../base/memory/dtype.ts'
 
 interface Network {
   readonly model: Model
@@ -16,8 +18,8 @@ interface Network {
 }
 
 /** The classes that a network chooses from, or undefined if it outputs values. Classes without names have numbers. */
-export function networkClasses({ model, table: { classes, origin, labels, isRegression } }: Network): Answers['classes'] {
-  if (labels || isRegression) return undefined
+export function networkClasses({ model, table: { classes, origin, labels, isRegression, media } }: Network): Answers['classes'] {
+  if (labels || isRegression || media?.target) return undefined
   // A pretrained model without classes returns embeddings, or scores that do not exclude each other.
   if (origin && !classes) return undefined
   const { shape } = outputNamed(model.graph, 'output')
@@ -35,16 +37,27 @@ export function networkAnswerer(
   const classes = networkClasses(network)
   // Without the names of classes, the network may also be a regression, so its values are kept.
   const ofClasses = classes && { classes, scores: scoresOf(model), isVector: !table.classes }
+  const media = mediaOf(table)
+  function meaningOf(values: Answers['values'], { form }: AnswerOptions): Partial<Answers> | undefined {
+    if (form === 'raw') return undefined
+    return table.labels ? { values: labelProbabilities(model, values as F32), labels: table.labels } : ofClasses
+  }
   return {
     name: model.name,
     inputs: networkInputs(network),
-    task: generates(network) ? 'texts' : table.policy || table.labels ? 'other' : classes ? 'classes' : 'values',
+    task: generates(network) ? 'texts' : table.policy || table.labels || media?.target ? 'other' : classes ? 'classes' : 'values',
     classes,
-    async answer(block, options) {
+    async answer(block, options, notes) {
       const given = 'given' in block ? block.given : 'values' in block ? block.values : block
-      const { shape, values, texts, probabilities } = await predict(given as never, options.network)
-      if (table.labels && options.form !== 'raw') return { rows: shape[0] ?? 0, values: probabilities!, labels: table.labels }
-      return { rows: shape[0] ?? 0, values, ...(texts ? { texts } : options.form !== 'raw' && ofClasses) }
+      if (media && ('files' in block || areFiles(given))) {
+        const { answerFiles, filesOfRows } = await import('../media/file-answers.ts')
+        const named = 'files' in block ? block : { files: filesOfRows(given as unknown[], media) }
+        const compute = async (rows: Float32Array) => (await predict(rows as never, options.network)).values
+        const answers = await answerFiles(named, media, options, notes, compute)
+        return { ...answers, ...meaningOf(answers.values, options) }
+      }
+      const { shape, values, texts } = await predict(given as never, options.network)
+      return { rows: shape[0] ?? 0, values, ...(texts ? { texts } : meaningOf(values, options)) }
     },
   }
 }
@@ -54,7 +67,8 @@ function networkInputs({ model, table }: Network): Inputs {
     const { column, secondColumn, answers } = table.text
     return { kind: 'texts', column, secondColumn, ...(generates({ model, table }) && { isPrompt: true, isExact: answers }) }
   }
-  if (table.image) return { kind: 'images', resize: table.image }
+  const media = mediaOf(table)
+  if (media) return { kind: 'files', media }
   const names = Object.keys(model.inputs)
   if (names.length !== 1 || table.preparation?.takesBlocks === false) return { kind: 'other', names }
   if (table.preparation) return columnInputs(table.preparation.fitted, table.preparation.fitted.dtype)

@@ -18,7 +18,7 @@ export async function predictRowsOf(
   requireOptions('predictRows', options, { ...known, signal: kinds.signal, onNote: kinds.callback })
   if (typeof rows !== 'string' && (typeof rows !== 'object' || rows === null || rows instanceof Promise))
     throw new ConfigError(`predictRows: the rows cannot be read — expected a list of rows or a dataset, got ${shown(rows)}`)
-  const { onNote, ...network } = options
+  const { onNote, minScore, ...network } = options
   throwIfAborted(options.signal)
   const model = owner[answerer]()
   const isSeries = model.inputs.kind === 'series'
@@ -26,7 +26,7 @@ export async function predictRowsOf(
   const count = isDataset(list) ? list.rows : list.length
   if (count === 0 && !isSeries) return []
   const notes = notesFor(model)
-  const answers = await answerBlock(model, blockOf(model.inputs, list, notes), { network, form: 'detailed' }, notes)
+  const answers = await answerBlock(model, blockOf(model.inputs, list, notes), { network, minScore, form: 'detailed' }, notes)
   throwIfAborted(options.signal)
   // A network joins its rows into one array, so it would divide rows of a wrong length differently.
   if (answers.rows !== count && !isSeries && (isDataset(list) || kinds.array.fits(list[0])))
@@ -38,7 +38,7 @@ export async function predictRowsOf(
 
 function blockOf(inputs: Inputs, given: object, notes: RowNotes): Block {
   if (isDataset(given)) return given
-  if (inputs.kind === 'images' || inputs.kind === 'other' || !Array.isArray(given) || isOwnForm(inputs, given)) return { rows: 0, given }
+  if (inputs.kind === 'files' || inputs.kind === 'other' || !Array.isArray(given) || isOwnForm(inputs, given)) return { rows: 0, given }
   return readRows(inputs, given, notes)
 }
 

@@ -3,12 +3,16 @@ import type { PlainRow, TableRows } from '../../data/preprocessing/table.ts'
 import type { PredictorOptions } from '../predictor.ts'
 import { probabilitiesOf, type Scores, toProbabilities } from '../scores.ts'
 import type { GenerationOptions } from './generation/generation-options.ts'
+import type { Extent } from '../../data/media/inputs/input-kind.ts'
+import type { MediaFile } from '../../data/media/media-file.ts'
+import type { Finding, Mask } from '../../data/media/targets/target-kind.ts'
+import type { FoundBox } from '../../data/metrics/box-precision.ts'
 
 /** The answer of a model for one row. It has only the fields that apply to the model. */
 export interface Prediction {
   /**
-   * The name of the class, the value, the cluster, the action or the generated text. It is null if the answer is several
-   * {@link values}, or if the model of a stream cannot predict yet.
+   * The name of the class, the value, the cluster, the action, the transcript or the generated text. It is null if the answer is several
+   * {@link values}, boxes or a mask, or if the model of a stream cannot predict yet.
    */
   readonly prediction: string | number | null
   /** The probability of the predicted class or cluster. */
@@ -21,6 +25,10 @@ export interface Prediction {
   readonly score?: number
   /** The output vector, such as an embedding, the components of PCA or a continuous action. */
   readonly values?: readonly number[]
+  /** The objects in an image, in the pixels of the upright photo. The most certain one comes first. */
+  readonly boxes?: readonly FoundBox[]
+  /** The class of each pixel of an image. */
+  readonly mask?: Mask
 }
 
 /** A dataset, a list of rows, texts or image files, or a single one of these rows. */
@@ -31,6 +39,8 @@ export type PredictOptions = PredictorOptions &
   GenerationOptions & {
     /** Receives each note about the rows, such as a new category (default: a warning, which a model does not repeat). */
     readonly onNote?: (text: string) => unknown
+    /** For a detector: the lowest score of a box, from 0 to 1 (default: 0.3). */
+    readonly minScore?: number
   }
 
 /** The answers for a block of rows, before they become objects or lines of a file. */
@@ -56,11 +66,21 @@ export interface Answers {
   readonly texts?: readonly string[]
   /** For a forecast: the series, the time and the interval of each value. */
   readonly forecasts?: readonly object[]
+  /** The transcript, the boxes or the mask of each row. `values` is then empty. */
+  readonly findings?: readonly Finding[]
+  /** The file of each row. */
+  readonly files?: readonly AnsweredFile[]
+}
+
+export interface AnsweredFile {
+  readonly file: MediaFile
+  readonly extent?: Extent
 }
 
 /** Converts a block to one object for each row. If several classes are the most likely, the first one is the prediction. */
 export function predictionsOf(answers: Answers): Prediction[] {
-  const { classes, scores, isVector, anomaly, texts, forecasts } = answers
+  const { classes, scores, isVector, anomaly, texts, forecasts, findings } = answers
+  if (findings) return findings.map(({ text = null, ...found }) => ({ prediction: text, ...found }))
   if (texts) return texts.map((prediction) => ({ prediction }))
   if (forecasts) return forecasts.map((forecast, row) => ({ ...forecast, prediction: answers.values[row]! }))
   return Array.from({ length: answers.rows }, (_, row): Prediction => {

@@ -36,6 +36,8 @@ import { isUnseen, peekValues, watchValues } from './unseen-values.ts'
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text, guessParameters: kinds.flag }
 
+const score = { expected: 'a number from 0 to 1', fits: (value: unknown) => typeof value === 'number' && value >= 0 && value <= 1 }
+
 /** The models that have the values of their files. */
 const loaded = new WeakSet<TrainedModel>()
 
@@ -101,7 +103,7 @@ export class TrainedModel implements AsyncDisposable {
   /** Predicts one object for each row, as every model does. It accepts the rows and options of {@link predict}. */
   predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
     const known = { batchSize: kinds.count, intraOpThreads: kinds.count, ...(generates(this) && generationOptions) }
-    return predictRowsOf(this, rows, options, known)
+    return predictRowsOf(this, rows, options, { ...known, ...(this.table.media?.target?.kind === 'boxes' && { minScore: score }) })
   }
 
   /** @internal */

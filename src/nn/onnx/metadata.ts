@@ -4,6 +4,7 @@ import type { ImageResize } from '../../data/image-resize.ts'
 import type { ColumnInfo } from '../../data/preprocessing/table.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
+import type { Media } from '../../data/media/targets/target-kind.ts'
 
 /** Keys of a file's metadata. */
 export const metadataKeys = { model: 'tutti.model', table: 'tutti.table', graph: 'tutti.graph' } as const
@@ -40,6 +41,8 @@ export interface TableJSON {
   readonly text?: TextJSON
   /** Set if the model reads images of any size. Its graph takes the resized pixels, from 0 to 1. */
   readonly image?: ImageResize
+  /** Set if the model has learned from recordings, images or clips that a collection listed. */
+  readonly media?: Media
 }
 
 export type { Origin }

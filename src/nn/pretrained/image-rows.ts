@@ -1,6 +1,6 @@
-/** Turns datasets and image files into the input of a pretrained model: three planes of its size, with pixels of 0 to 1. */
+/** Turns datasets of images into the input of a pretrained model: three planes of its size, with pixels of 0 to 1. */
 import { throwIfAborted } from '../../base/abort.ts'
-import { type Dataset, isDataset } from '../../data/dataset.ts'
+import type { Dataset } from '../../data/dataset.ts'
 import { copyTensor } from '../../data/disk/blocks.ts'
 import { cutRange, emptyArray, rowLength } from '../../data/disk/lazy-tensor.ts'
 import { requireRoomToStore, RowWriter } from '../../data/disk/row-writer.ts'
@@ -8,8 +8,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { imageResizer, type ImageResize, type Pixels } from '../../data/image-resize.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import type { ReadContext } from '../../data/read-context.ts'
-import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
-import { shown } from '../../base/option-checks.ts'
+import { DataError, ShapeError } from '../../base/errors.ts'
 
 /** Bytes are always pixels of 0 to 255. The `normalize` of their dataset is ignored, because the model has its own. */
 const ofBytes = { scale: 1 / 255, shift: 0 } as const
@@ -44,48 +43,24 @@ export function asModelImages(data: Dataset, resize: ImageResize, context: ReadC
 /** The number of images that are predicted at once. Larger batches need more memory, and are no faster. */
 export const imageBatchSize = 4
 
-/**
- * Reads a dataset or a list of files in batches, because the input of all images at once may not fit into memory.
- * @returns undefined for rows of another form. Each batch overwrites the one before it.
- */
-export function imageBatches(rows: unknown, resize: ImageResize, batchSize: number): AsyncIterable<Float32Array> | undefined {
-  if (typeof rows === 'string')
-    throw new ConfigError(faultText('predict: the images cannot be read', 'a list of files', 'one string', `write [${shown(rows)}]`))
-  if (isDataset(rows)) return inBatches(datasetImages(rows, resize), widthOf(resize), batchSize)
-  if (!Array.isArray(rows) || !rows.some((row) => typeof row === 'string')) return undefined
-  const at = rows.findIndex((row) => typeof row !== 'string')
-  if (at < 0) return inBatches(fileImages(rows as string[], resize), widthOf(resize), batchSize)
-  throw new ConfigError(
-    faultText(
-      'predict: the images cannot be read',
-      'the name of a file in every row',
-      `${shown(rows[at])} in row ${at}`,
-      'remove that row',
-    ),
-  )
-}
-
 /** The values of one image, and how they become pixels of 0 to 1. */
 interface Image {
   readonly values: ArrayLike<number>
   readonly normalize: Dataset['normalize']
 }
 
-async function* inBatches(images: Iterable<Image> | AsyncIterable<Image>, width: number, batchSize: number): AsyncGenerator<Float32Array> {
+/** Reads a dataset in batches, because the input of all images at once may not fit into memory. Each batch overwrites the one before it. */
+export async function* imageBatches(rows: Dataset, resize: ImageResize, batchSize: number): AsyncGenerator<Float32Array> {
+  const width = widthOf(resize)
   const batch = new Float32Array(batchSize * width)
   let filled = 0
-  for await (const { values, normalize } of images) {
+  for (const { values, normalize } of datasetImages(rows, resize)) {
     const { scale, shift } = normalize
     for (let i = 0; i < width; i++) batch[filled + i] = values[i]! * scale + shift
     filled = (filled + width) % batch.length
     if (filled === 0) yield batch
   }
   if (filled > 0) yield batch.subarray(0, filled)
-}
-
-async function* fileImages(files: readonly string[], resize: ImageResize): AsyncGenerator<Image> {
-  const { resizedPixels } = await import('../../data/readers/image-file.ts')
-  for (const file of files) yield { values: (await resizedPixels(file, resize)).data, normalize: ofBytes }
 }
 
 function* datasetImages(data: Dataset, resize: ImageResize): Generator<Image> {

@@ -3,7 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { Model } from '../../nn/model.ts'
 import { requireOptimizer } from '../../nn/require-optimizer.ts'
 import { requireSchedule } from '../../nn/require-schedule.ts'
-import { type Kind, kinds, required, requireKind, requireOptions, shown } from '../../base/option-checks.ts'
+import { type Kind, kinds, oneOf, required, requireKind, requireOptions, shown } from '../../base/option-checks.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import { endings, trainOptions } from './known-options.ts'
 import type { TrainSpec } from './spec.ts'
@@ -55,7 +55,8 @@ export function checkTrainSpec(spec: TrainSpec): void {
       `train: until has no limit — expected epochs or steps, got ${shown(spec.until)} (add until.epochs, because a metric might never be reached)`,
     )
   if (spec.earlyStopping !== undefined) requireOptions('earlyStopping', spec.earlyStopping, { patience: required(kinds.count) })
-  if (spec.augmentation !== undefined) requireOptions('augmentation', spec.augmentation, { flip: kinds.flag, shift: kinds.wholeNumber })
+  if (spec.augmentation !== undefined)
+    requireOptions('augmentation', spec.augmentation, { flip: kinds.flag, shift: kinds.wholeNumber, target: oneOf('mask', 'boxes') })
   if (spec.partition !== undefined) checkPartition('train', spec.partition)
   if (typeof spec.model !== 'function') requireTrainable(spec.model instanceof TrainedModel ? spec.model.model : spec.model)
 }

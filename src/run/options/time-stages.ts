@@ -13,8 +13,9 @@ export function endSummaries(clock: StageClock): void {
   if (clock.stage === 'summarise') clock.enter('prepare')
 }
 
-/** Moves a clock on to `train`. The start of the workers and the loading of their rows belong to `prepare`. */
+/** Moves a clock on to `train` and `score`. The start of the workers and the loading of their rows belong to `prepare`. */
 export function timeRun(clock: StageClock, event: RunEvent): void {
   if (event.type === 'preflight') endSummaries(clock)
   else if (event.type === 'step' && clock.stage === 'prepare') clock.enter('train', event.time)
+  else if (event.type === 'scoring') clock.enter('score')
 }

@@ -12,6 +12,8 @@ import type { Spread } from '../launch/spread.ts'
 import type { PreparedSpec } from './preprocess.ts'
 import { outputNamed } from '../../nn/graph/graph.ts'
 import { hasClassesFirst } from '../../nn/losses.ts'
+import { targetStride } from '../../engine/rows/augmentation.ts'
+import { rowLength } from '../../data/disk/lazy-tensor.ts'
 
 /** The options of a run, with their defaults filled in. */
 export interface Training extends Pick<TrainJob, 'loss' | 'metric' | 'seed'> {
@@ -173,13 +175,20 @@ export function checkLineSearch({ spec, model, recipe: { globalBatchSize } }: Le
   if (noisy !== undefined) throw refuse('a model without dropout and batch norm', String(noisy.layer))
 }
 
-function checkAugmentation({ model, loss }: Training): void {
-  if (loss !== 'mean-squared-error' && hasClassesFirst(outputNamed(model.graph, 'output').shape))
-    throw new ConfigError('augmentation: the targets of pixels would not move with their images — expected no augmentation (leave it out)')
+function checkAugmentation({ model, loss, spec }: Training): void {
+  const { target } = spec.augmentation!
+  if (!target && loss !== 'mean-squared-error' && hasClassesFirst(outputNamed(model.graph, 'output').shape))
+    throw new ConfigError(
+      "augmentation: the targets of pixels would not move with their images — expected a target for it (add target: 'mask')",
+    )
   const [input] = Object.values(model.inputs)
   const { shape = [], dtype } = input === undefined ? {} : inputType(input)
-  if (shape.length !== 3 || dtype !== 'float32')
+  if ((shape.length !== 3 && (shape.length !== 4 || target)) || dtype !== 'float32')
     throw new ConfigError(
       `augmentation: only images can be flipped and shifted — expected a model input of [channels, height, width], got [${shape.join(', ')}]`,
+    )
+  if (target && targetStride(target, shape, spec.data.target ? rowLength(spec.data.target) : 0) === undefined)
+    throw new ConfigError(
+      'augmentation: the target cannot move with its image — expected the same size, or that size divided by an integer',
     )
 }

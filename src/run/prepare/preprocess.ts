@@ -57,8 +57,8 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
   const hasAnswers = given instanceof TrainedModel && learnsAnswers(given, all) && !resumesOlderRun(others.resume)
   const [raw, validation] = heldOut(all, scored, others.seed, hasAnswers)
   const spec = { ...others, data: raw }
-  const { origin, text, image } = learned
-  const pretrained = { ...(origin && { origin }), ...(text && { text }) }
+  const { origin, text, image, media } = learned
+  const pretrained = { ...(origin && { origin }), ...(text && { text }), ...(media && { media }) }
   if (image) {
     if (prepare !== undefined && prepare !== 'auto')
       throw new ConfigError('train: a model for images has its own preprocessing — expected no prepare (leave the option out)')

@@ -35,7 +35,13 @@ export const addEvaluate: AddCommand = (program, context) => {
         'a run folder of tutti fit, tutti run or tutti stream, an .onnx file, a .safetensors file, or a pretrained language model',
       ),
     )
-    .addArgument(pathArgument('table', '[file]', 'a file with features and targets; rows without a target are skipped'))
+    .addArgument(
+      pathArgument(
+        'table',
+        '[file]',
+        'a file with features and targets, or labelled recordings, images or clips; rows without a target are skipped',
+      ),
+    )
     .option('--weight <column>', 'column with the weight of each row in the scores')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
   addReadingFlags(command).option('--json', 'print one JSON document')

@@ -31,6 +31,8 @@ export async function runEvaluate(from: string, file: string, command: Command, 
     : await openAnswerer('evaluate', source)
   if (opened.kind === 'network' && opened.answerer.task === 'texts')
     return await (await import('./evaluate-texts.ts')).evaluateTexts(opened.model, file, report, command, output)
+  if (opened.answerer.inputs.kind === 'files')
+    return await (await import('./evaluate-files.ts')).evaluateFiles(opened, file, report, command, context)
   if (opened.file === undefined)
     throw new ConfigError(`evaluate: ${from} is no language model — expected one, or a saved model (save it first, with tutti import)`)
   const forTexts = (['text', 'rows', 'generate'] as const).find((name) => flags[name] !== undefined)
@@ -40,7 +42,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   const model = opened.answerer
   if (opened.kind === 'network' && (await (await import('./evaluate-targets.ts')).evaluateTargets(opened.model, file, command, context)))
     return
-  if (!['classes', 'values'].includes(model.task) || model.inputs.kind === 'images')
+  if (!['classes', 'values'].includes(model.task))
     throw new ConfigError(`evaluate: ${source} predicts no column of a table — expected a classifier or a regressor (use tutti predict)`)
   const profile = readProfile(source)
   const targetName = model.target ?? profile?.table?.target

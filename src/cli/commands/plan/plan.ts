@@ -101,11 +101,12 @@ async function loadPlanned(given: PlanSettings, output: Output): Promise<Loaded>
   const { workload: id, data } = given
   if (id !== undefined && data !== undefined)
     throw new ConfigError(`plan: --data and --workload exclude each other — expected one of them, got ${data} and ${id}`)
-  if (data === undefined || !isTrained(given.model)) refuseFineTuning(given)
+  const model = given.model ?? (data === undefined ? '' : await defaultModelOf(given))
+  if (data === undefined || !isTrained(model)) refuseFineTuning({ ...given, model })
   if (data !== undefined) {
     // Without hosts, the workers are imagined, so they cannot read the rows.
     const { workers: _workers, fabric: _fabric, network: _network, ...reading } = given
-    return loadOwn({ model: defaultModelOf(given), ...reading }, undefined, output)
+    return loadOwn({ ...reading, model }, undefined, output)
   }
   if (id === undefined)
     throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist, or --data with your own file')

@@ -2,6 +2,7 @@ import { cellAt, type FilledColumn, rowCount } from '../../../data/tables/cells.
 import { distinctColumns, textOf } from '../../../data/tables/columns.ts'
 import type { KeptRow } from '../../../estimators/predict/kept-columns.ts'
 import { labelPrediction, type Prediction } from '../../../nn/inference/prediction.ts'
+import type { Finding } from '../../../data/media/targets/target-kind.ts'
 
 interface LikelyClass {
   readonly class: number | string
@@ -15,7 +16,7 @@ interface LikelyClass {
 export type Answer = { readonly kept?: KeptRow; readonly probabilityOf?: number } & (
   | { readonly classes: readonly LikelyClass[] }
   | ({ readonly values: readonly number[] } & Pick<Prediction, 'labels' | 'probabilities'>)
-  | { readonly text: string }
+  | Finding
 )
 
 /** Converts the result of `answerTable` to the objects of `--json` and of the server. Kept cells become texts. */
@@ -30,6 +31,7 @@ export function answersOf(table: readonly FilledColumn[], kept: readonly FilledC
 function answerAt(table: readonly FilledColumn[], row: number): Answer {
   const { predicted } = table[0]!.column
   if (predicted === 'continuation') return { text: cellAt(table[0]!.cells, row) as string }
+  if (predicted === 'text' || predicted === 'boxes' || predicted === 'mask') return { [predicted]: cellAt(table[0]!.cells, row) }
   if (!predicted) return { values: table.map(({ cells }) => cellAt(cells, row) as number) }
   if (predicted === 'labels') {
     const names = table.slice(1).map(({ column }) => column.name.replace(/^(predicted_)?probability_/, ''))

@@ -3,7 +3,6 @@ import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
-import { layoutFlags } from '../../../estimators/predict/file-reading.ts'
 import { type Opened, openAnswerer, openNetwork } from '../../../estimators/predict/open-answerer.ts'
 import type { AnswerOptions } from '../../../nn/inference/answerer.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
@@ -25,6 +24,7 @@ export interface ModelFlags extends TextFlags {
   readonly values?: boolean
   /** Side of the images of a pretrained model, in pixels. */
   readonly imageSize?: number
+  readonly minScore?: number
   readonly horizon?: number
   readonly level?: number
 }
@@ -44,18 +44,17 @@ export async function openWithFlags(from: string, flags: ModelFlags, output: Out
 }
 
 export function answerOptionsOf(opened: Opened, flags: ModelFlags, signal?: AbortSignal): AnswerOptions {
-  const { tokens, temperature, topK, seed, template, maxTokens, horizon, level } = flags
+  const { tokens, temperature, topK, seed, template, maxTokens, horizon, level, minScore } = flags
   // These models are too large for the usual batch.
-  const isLarge = isPretrainedNetwork(opened) || opened.answerer.task === 'texts'
+  const isLarge = isPretrainedNetwork(opened) || opened.answerer.task === 'texts' || opened.answerer.inputs.kind === 'files'
   const batchSize = isLarge && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
   const generation = opened.answerer.task === 'texts' && { tokens, temperature, topK, seed, template, maxTokens, signal }
-  return { network: present({ batchSize, ...generation }), forecast: { horizon, level }, form: flags.values ? 'raw' : undefined }
+  return { network: present({ batchSize, ...generation }), forecast: { horizon, level }, minScore, form: flags.values ? 'raw' : undefined }
 }
 
 const isPretrainedNetwork = ({ kind, model }: Opened): boolean => kind === 'network' && model.origin !== undefined
 
 const numberFlags = ['scale', 'shift', 'decimal', 'missingValues', 'indexBase', 'dates']
-const tableFlags = ['keep', 'target', 'header', 'delimiter', ...numberFlags, ...layoutFlags]
 
 function requireFit(opened: Opened, flags: ModelFlags): void {
   const { name, inputs, task, classes, givesOnlyBest } = opened.answerer
@@ -69,9 +68,12 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
     if (task === 'texts') refuse(['top', 'values'], 'a classifier', got)
     else refuse(generationFlags, 'a model that generates text', got)
   } else refuse(textFlags, 'a pretrained text model')
-  if (inputs.kind === 'images') {
-    const [side] = inputs.resize.size
-    refuse(tableFlags, 'a model that reads numbers', 'one that reads images')
+  const media = inputs.kind === 'files' ? inputs.media : undefined
+  if (media) refuse(numberFlags, 'a model that reads numbers', 'one that reads files')
+  if (media && !classes) refuse(['top'], 'a classifier', 'a model without classes')
+  if (media?.target?.kind !== 'boxes' || flags.values) refuse(['minScore'], 'predicted boxes')
+  if (media?.input.kind === 'image') {
+    const [side] = media.input.size
     if ((flags.imageSize ?? side) !== side)
       throw new ConfigError(`predict: the input of ${name} is already fixed — expected --image-size ${side}, or none`)
   } else refuse(['imageSize'], 'a pretrained image model')

@@ -4,7 +4,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { tableEndings } from '../../../data/tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { argument, parseCount, repeatable } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCount, repeatable } from '../../terminal/parse.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import { addReadingFlags } from './reading-flags.ts'
 import { addTextFlags } from './text-flags.ts'
@@ -30,7 +30,7 @@ export const addPredict: AddCommand = (program, context) => {
         'Reads tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images and CIFAR batches. ' +
         'A model that was trained on a table finds its columns by name, and accepts raw values. ' +
         'A pretrained text model reads a column of a table, or the lines of a .txt file, and prints classes, embeddings or generated text. ' +
-        'A pretrained image model reads photos of any size and folders of them, and prints the name of each file first.',
+        'A model of recordings, images or clips reads such files, folders of them and tables of their paths, and prints the name of each file first.',
     )
     .addArgument(
       pathArgument(
@@ -50,7 +50,7 @@ export const addPredict: AddCommand = (program, context) => {
       pathOption(
         { kind: 'output', mayHaveParts: true },
         '-o, --output <file>',
-        `write the predictions to a table: ${tableEndings}; scored/ or scored.csv/ is a folder of parts, also on S3`,
+        `write the predictions to a table: ${tableEndings}; scored/ or scored.csv/ is a folder of parts, also on S3; for boxes and masks, a folder gets pictures`,
       ),
     )
     .option(
@@ -68,6 +68,7 @@ export const addPredict: AddCommand = (program, context) => {
       256,
     )
     .option('--top <k>', 'number of most likely classes per row', argument(parseCount), 1)
+    .option('--min-score <x>', 'lowest score of a predicted box, from 0 to 1 (default: 0.3)', numberIn({ min: 0, max: 1 }))
     .option('--values', 'print the raw outputs, even for a classifier')
     .option(
       '--image-size <pixels>',

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { extname, resolve } from 'node:path'
 import type { Command } from 'commander'
 import { formatCount, formatSeconds } from '../../../base/text/format.ts'
 import { fileInto } from '../../../data/tables/answer-file.ts'
@@ -55,7 +55,9 @@ async function printAnswers(
   // Ctrl-C must leave no incomplete file.
   if (path !== undefined) stop.listen()
   const id = await likelyId(opened, files, options)
-  await using sink = path === undefined ? printedTable(output, options) : await openSink(path, files, output, options.exact)
+  const draws = wantsPictures(opened, options)
+  await using sink =
+    path === undefined ? printedTable(output, options) : draws ? undefined : await openSink(path, files, output, options.exact)
   const asked = answerOptionsOf(opened, options)
   // JSON and devices such as /dev/stdout would pass some control characters of generated text on to the terminal.
   const isShown = output.stdout.isTTY === true && (path?.startsWith('/dev/') ?? true)
@@ -63,6 +65,7 @@ async function printAnswers(
   let predictions: Answer[] | undefined
   const { rows, rowsOf, notes } = await showJob(opened, asked, { command: 'predict', flags: options, output, stop }, async (job) => {
     if (sink) await writeAnswers(job, files, how, sink)
+    else if (draws) await (await import('../../../estimators/media/write-marked.ts')).writeMarked(job, files, how, path!)
     else predictions = await listAnswers(job, files, how)
     return job
   })
@@ -76,6 +79,12 @@ async function printAnswers(
     const file = isAddress(path) ? path : resolve(path)
     output.result({ ...result, file, seconds }, () => `${path}: ${formatCount(rows)} predictions in ${formatSeconds(seconds)}`)
   } else if (output.json) output.result(result, () => '')
+}
+
+/** For boxes and masks, a folder gets pictures, unless its name has the ending of a table. */
+function wantsPictures({ answerer: { inputs } }: Opened, { output = '', values }: PredictOptions): boolean {
+  const findsPlaces = inputs.kind === 'files' && inputs.media.input.kind === 'image' && inputs.media.target !== undefined
+  return findsPlaces && !values && output.endsWith('/') && extname(output) === ''
 }
 
 /** A column that would identify the rows of an output file. If the input cannot be read, the reader of its rows says why. */

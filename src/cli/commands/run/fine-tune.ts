@@ -16,17 +16,21 @@ import { flagOf, type Output } from '../../terminal/output.ts'
 import { present } from '../../../base/present.ts'
 import { ownWorkloadId } from './model-flag.ts'
 import { pairsFor } from './text-pairs.ts'
+import { loadCollection, readsCollection, refuseAugment } from './load-collection.ts'
+import { ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
 
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */
 export function isTrained(model = ''): boolean {
   // A folder that happens to have the name of a built-in model is written with ./ in front.
-  if (/^(|mlp(:.*|-bins)?|cnn|transformer-seq2seq)$/.test(model)) return false
+  if (/^(|mlp(:.*|-bins)?|(media-)?cnn|transformer-seq2seq)$/.test(model)) return false
   return /\.onnx$/i.test(model) || isPretrained(model) || existsSync(join(model, 'model.onnx'))
 }
 
 /** @throws {ConfigError} if flags for fine-tuning are given with a model that has no weights yet */
 export function refuseFineTuning(settings: RunSettings): void {
-  const names = (Object.keys(fineTuning) as (keyof typeof fineTuning)[]).filter((name) => name !== 'maxTokens' || !isTextTask(settings))
+  const applies = (name: string): boolean =>
+    settings.model === ownDefaults.media.name ? name === 'imageSize' : name === 'maxTokens' && isTextTask(settings)
+  const names = (Object.keys(fineTuning) as (keyof typeof fineTuning)[]).filter((name) => !applies(name))
   const flag = names.find((name) => settings[name] !== undefined)
   if (flag === undefined) return
   throw new ConfigError(
@@ -39,6 +43,9 @@ export async function loadFineTuning(settings: RunSettings, system: AnySystem | 
   const { fineTuningWorkload } = await import('../../../experiments/workloads/fine-tuning.ts')
   const { askedLoss } = await import('../../files/rows-for-model.ts')
   const opened = await openTrained(settings, output)
+  if (await readsCollection(opened, settings))
+    return { ...(await loadCollection(settings, system, output, opened)), model: pinnedName(settings.model!, opened) }
+  refuseAugment(settings)
   const pairs = await pairsFor(opened, settings, output)
   const rows = pairs?.rows ?? (await readRows(opened, settings, output))
   if (!pairs) await noteAssumptions(rows, settings.task, output)

@@ -11,9 +11,11 @@ import type { Output } from '../../terminal/output.ts'
 import { isTrained, loadFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
 import { loadTranslator } from './text-pairs.ts'
+import { hasCollection, loadCollection, readsCollection, refuseAugment } from './load-collection.ts'
+import { isModuleFile } from '../../../base/files/module-file.ts'
 
-/** `model` replaces `--model` in the saved settings. */
-export type Loaded = { readonly workload: AnyWorkload; readonly data: Dataset; readonly model?: string }
+/** `model` replaces `--model` in the saved settings. `hasFiles` is set for a collection. */
+export type Loaded = { readonly workload: AnyWorkload; readonly data: Dataset; readonly model?: string; readonly hasFiles?: boolean }
 
 /** Checks whether a workload fits into memory with `factor` times the rows of `sample`. @throws {MemoryError} if not */
 export type WorkloadCheck = (workload: AnyWorkload, sample: Dataset, factor: number) => Promise<void>
@@ -22,12 +24,13 @@ const noCheck: WorkloadCheck = () => Promise.resolve()
 
 /** The flags that apply only with `--data`. */
 export const ownOptions = [
-  ...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss'].includes(name)),
+  ...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss', 'augment'].includes(name)),
   ...readingOptions,
 ]
 
 /** The model for `--data` without `--model`. */
-export function defaultModelOf(settings: RunSettings, system?: AnySystem): string {
+export async function defaultModelOf(settings: RunSettings, system?: AnySystem): Promise<string> {
+  if (await hasCollection(settings)) return ownDefaults.media.name
   return isTextTask(settings) ? ownDefaults.translator.name : defaultModelFor(system, settings.optimizer)
 }
 
@@ -42,6 +45,14 @@ export async function loadListed(workload: Workload, { rows }: RunSettings, outp
 /** Reads the file of `--data`, and makes a workload from it and `--model`. */
 export async function loadOwn(settings: RunSettings, system: AnySystem | undefined, output: Output, check = noCheck): Promise<Loaded> {
   if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
+  if (settings.model === ownDefaults.media.name) return loadCollection(settings, system, output)
+  const own = isModuleFile(settings.model ?? '') && (await hasCollection(settings)) ? await modelOf(settings.model) : undefined
+  if (typeof own === 'object') {
+    const { TrainedModel } = await import('../../../nn/inference/trained-model.ts')
+    const given = own instanceof TrainedModel ? own : new TrainedModel(own, {})
+    if (await readsCollection(given, settings)) return loadCollection(settings, system, output, given)
+  }
+  refuseAugment(settings)
   if (isTextTask(settings)) return loadTranslator(settings, system, output)
   const { data: path = '', seed } = settings
   const { tableWorkload } = await import('../../../experiments/workloads/table-workload.ts')

@@ -68,6 +68,8 @@ Examples:
   tutti run --system ./my-system.ts --workload mlp/waveform --workers 2
   tutti run --system km-lloyd --workload kmeans/mnist --fabric threads --workers 2 --json
   tutti run --data people.csv --target income
+  tutti run --data recordings.csv --target sentence --task text
+  tutti run --data photos/annotations.json --workers 2
   tutti run --model hf:sentence-transformers/all-MiniLM-L6-v2 --data reviews.csv --target label --workers 2
   tutti run --group clinics --data patients --target stroke --system diloco
   tutti run --environment cart-pole --system rl-ppo --workers 2 --until return=475
@@ -82,6 +84,9 @@ A pretrained model gets a new head for the target. It is trained with adamW for 
 ${rates.small} (${rates.large} above ${fineTuning.largeModel / 1e6} million parameters), ${rates.resnet} for a ResNet, ${rates.imageTransformer} for a transformer of images,
 ${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
 A language model learns the answers in the column messages, or in prompt and completion. Without --model, --task text trains a new translator.
+
+Recordings, images and clips get the network ${ownDefaults.media.name}, which learns classes, values, transcripts, masks or boxes.
+--data is then a folder, a table with a column of paths, COCO JSON or the YAML file of YOLO. --text keeps paths as text.
 
 A configuration file has the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
 Ctrl-C stops all workers at the same step, saves a checkpoint and exits with code 130. Use --resume to continue.`
@@ -165,7 +170,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   }
   using clock = showStages(context)
   clock.enter('read')
-  const { workload, data, model } = await (listed
+  const { workload, data, model, hasFiles } = await (listed
     ? loadListed(listed, settings, output, checkRoom)
     : loadOwn(settings, system, output, checkRoom))
   clock.enter('prepare')
@@ -217,7 +222,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     })
   display.close()
   clock.enter('report')
-  if (!listed && !isFineTuning && !isTextTask(settings)) {
+  if (!listed && !isFineTuning && !hasFiles && !isTextTask(settings)) {
     const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')
     describeNetworkRows(dir, data, (text) => output.note(text))
   }
@@ -225,6 +230,8 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   // The run has reported a record that cannot be written.
   if (hasStepped) writeFailure(() => new RunFolder(dir).addStages(stages))
   printRun({ ...record, summary: { ...record.summary, stages } }, dir, output)
+  if (hasFiles && record.summary.score?.rows !== undefined)
+    output.note(`${join(dir, 'report.html')} shows usual results and the worst mistakes`)
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined
@@ -303,7 +310,7 @@ async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSetti
       `run: --${one} and --${other} exclude each other — expected --${one} or --${other}, got ${settings[one]} and ${settings[other]}`,
     )
   if (data === undefined || settings.group !== undefined) return settings
-  return { model: defaultModelOf(settings, await namedSystem(settings)), ...settings }
+  return { model: settings.model ?? (await defaultModelOf(settings, await namedSystem(settings))), ...settings }
 }
 
 /** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */

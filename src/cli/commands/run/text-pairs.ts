@@ -47,7 +47,7 @@ export async function pairsFor(opened: TrainedModel, settings: RunSettings & { r
 }
 
 /** These flags say how cells become numbers. */
-const forNumbers = ['numeric', 'categorical', 'missingValues', 'decimal', 'dtype', 'dates', 'zones', 'detect', 'guessTypes'] as const
+export const forNumbers = ['numeric', 'categorical', 'missingValues', 'decimal', 'dtype', 'dates', 'zones', 'detect', 'guessTypes'] as const
 
 async function readPairs(known: TextJSON | undefined, settings: RunSettings, output: Output) {
   const { readExamples } = await import('../../../estimators/predict/read-examples.ts')

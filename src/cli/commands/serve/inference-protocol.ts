@@ -55,7 +55,7 @@ const spareInputs = 1000
 
 /** One input with several values in a row may stand for all columns, in their order. */
 function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): unknown[] {
-  const isImage = form.inputs.length === 1 && form.inputs[0]!.name === 'image'
+  const { takesFiles = false } = form
   const most = form.inputs.length + spareInputs
   if (inputs.length > most) throw fault('there are too many inputs', `at most ${most}`, inputs.length)
   const isText = (name: string): boolean => form.inputs.some((input) => input.isText && input.name === name)
@@ -69,7 +69,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): 
     const size = isObject(parameters) ? parameters['binary_data_size'] : undefined
     const isBinary = typeof size === 'number' && size >= 0 && size <= rest.length
     const values = isBinary
-      ? decode(rest.subarray(0, size), String(datatype), isImage, isText(name))
+      ? decode(rest.subarray(0, size), String(datatype), takesFiles, isText(name))
       : [data].flat(shape.length > 8 ? 1 : shape.length + 1)
     if (isBinary) rest = rest.subarray(size)
     if ((!isBinary && data === undefined) || values.length !== length || (length === 0 && rows > 0))
@@ -83,7 +83,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): 
   const isWhole = others.length === 0 && (form.inputs.length === 1 || Array.isArray(first?.at(0)))
   const rowAt = (row: number): unknown => {
     if (!isWhole) return Object.fromEntries(columns.map(({ name, at }) => [name, at(row)]))
-    return isImage ? first!.at(row) : form.inputs.length === 1 ? { [form.inputs[0]!.name]: first!.at(row) } : first!.at(row)
+    return takesFiles ? first!.at(row) : form.inputs.length === 1 ? { [form.inputs[0]!.name]: first!.at(row) } : first!.at(row)
   }
   return Array.from({ length: first?.rows ?? 0 }, (_, row) => rowAt(row))
 }
@@ -135,7 +135,9 @@ function outputsOf(predictions: readonly object[]): OutputTensor[] {
     else if (columns.has(name)) columns.get(name)!.push(value)
     else columns.set(name, [value])
   }
-  add('', predictions)
+  // The rows of an output have one length, so boxes and masks become JSON.
+  for (const [name, value] of predictions.flatMap(Object.entries))
+    add(name, name === 'boxes' || name === 'mask' ? JSON.stringify(value) : value)
   return Array.from(columns, ([name, data]) => {
     const datatype = data.some((value) => typeof value === 'string') ? 'BYTES' : 'FP64'
     return { name, datatype, shape: [predictions.length, data.length / predictions.length], data }

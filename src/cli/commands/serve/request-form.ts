@@ -8,10 +8,16 @@ export interface RequestForm {
   readonly inputs: readonly { readonly name: string; readonly isText: boolean; readonly width: number }[]
   /** A valid request, with made-up values. */
   readonly example: readonly unknown[]
+  /** Whether the only input has the bytes of files (default: false). */
+  readonly takesFiles?: boolean
 }
 
-/** A white pixel as PNG. */
-const exampleImage = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg=='
+/** A white pixel as PNG, a silent sample as WAV, and a pixel as GIF. */
+const exampleFiles = {
+  image: 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==',
+  audio: 'UklGRiYAAABXQVZFZm10IBAAAAABAAEAQB8AAIA+AAACABAAZGF0YQIAAAAAAA==',
+  video: 'R0lGODlhAQABAIAAAP///wAAACwAAAAAAQABAAACAkQBADs=',
+}
 
 export function requestForm(inputs: Inputs): RequestForm {
   if (inputs.kind === 'other') return { inputs: [], example: [] }
@@ -21,7 +27,10 @@ export function requestForm(inputs: Inputs): RequestForm {
     return { inputs: names.map((name) => ({ name, isText: true, width: 1 })), example: [example] }
   }
   if (inputs.kind === 'texts') return { inputs: [{ name: inputs.column ?? 'text', isText: true, width: 1 }], example: ['a short text'] }
-  if (inputs.kind === 'images') return { inputs: [{ name: 'image', isText: true, width: 1 }], example: [exampleImage] }
+  if (inputs.kind === 'files') {
+    const name = inputs.media.input.kind
+    return { inputs: [{ name, isText: true, width: 1 }], example: [exampleFiles[name]], takesFiles: true }
+  }
   if (inputs.kind === 'numbers' || (inputs.kind === 'columns' && inputs.takesCodes))
     return { inputs: [{ name: inputs.name, isText: false, width: inputs.width }], example: [Array(inputs.width).fill(0)] }
   const columns = askedColumns(inputs.like).map((at) => inputs.like.columns[at]!)

@@ -29,7 +29,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
   const routes: Routes = {
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
     async 'POST /predict'(body, { headers }) {
-      const given = headers['content-type']?.startsWith('image/') ? [body] : parseBody(body)
+      const given = /^(image|audio|video)\//.test(headers['content-type'] ?? '') ? [body] : parseBody(body)
       const request = model.task === 'texts' && isConversation(given) ? conversationRow(given) : rowsIn(given, form.inputs)
       const { predictions, notes } = await answer(request.rows)
       return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }

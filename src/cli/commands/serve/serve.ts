@@ -1,6 +1,6 @@
 import { pathArgument } from '../../files/declared-paths.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
-import { argument, integerIn, parseCount } from '../../terminal/parse.ts'
+import { argument, integerIn, numberIn, parseCount } from '../../terminal/parse.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import { addTextFlags } from '../predict/text-flags.ts'
@@ -35,6 +35,7 @@ export const addServe: AddCommand = (program, context) => {
     .option('--batch-size <n>', 'rows that a network computes at once; fewer are padded', argument(parseCount), 16)
     .option('--top <k>', 'number of most likely classes per row', argument(parseCount), 1)
     .option('--probability-of <class>', 'also answer with the probability of this class')
+    .option('--min-score <x>', 'lowest score of a predicted box, from 0 to 1 (default: 0.3)', numberIn({ min: 0, max: 1 }))
     .option('--values', 'answer with the raw outputs, even for a classifier')
     .option('--image-size <pixels>', 'side of the images of a pretrained model (default: set by the model)', argument(parseCount))
   addForecastFlags(addTextFlags(command, false), false)

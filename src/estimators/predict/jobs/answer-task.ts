@@ -17,8 +17,9 @@ import type { Opened } from '../open-answerer.ts'
 import type { FormatsOfSplit } from './decided-formats.ts'
 import { receivedBlock, type SentBlock } from './sent-block.ts'
 import { receiveModel, type SentModel } from './sent-model.ts'
-import { secondReader, type SideBlock, type SidePlan, withSide } from './side-columns.ts'
+import { secondReader, type SideBlock, type SidePlan, textColumns, withSide } from './side-columns.ts'
 import { collectGarbage } from '../../../base/memory/collect-garbage.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
 
 interface Placed extends Pick<FileContext, 'before'> {
   /** The table, as the user named it. */
@@ -86,8 +87,10 @@ export async function startAnswering<Made>(
         const answers = await answerBlock(answerer, block, options, notes).catch((error: unknown) => {
           throw inWhole(error, (item.before?.inTable ?? 0) + rows, item.path)
         })
-        yield { block, side, answers }
-        rows += block.rows
+        // Broken files may have been left out, so only the answers know the names.
+        const names = answers.files?.map(({ file }) => shownText(file.path))
+        if (names?.length !== 0) yield { block, side: names && !side?.length ? textColumns({ file: { values: names } }) : side, answers }
+        rows += names?.length ?? block.rows
         tidyUp(block.rows)
         await heed(signal)
       }

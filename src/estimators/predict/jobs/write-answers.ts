@@ -53,7 +53,9 @@ export async function* encodedAnswers(job: RowJob, files: readonly string[], how
   const { input, keep, keepAll = false, top = 1, probabilityOf, keepsDigits, isShown } = how
   const hasTypes = sink !== undefined && isTyped(sink.form)
   const keepsFolders = keep !== undefined && (await folderKeysOf(files, keep)).some((key) => keep.includes(key))
-  const copies = answerer.inputs.kind !== 'images' && (keepAll || keepsFolders || (keep !== undefined && hasTypes))
+  const hasColumns =
+    answerer.inputs.kind !== 'files' || (await (await import('../media-blocks.ts')).areTables(files, answerer.inputs.media, how))
+  const copies = hasColumns && (keepAll || keepsFolders || (keep !== undefined && hasTypes))
   const outputs = kind === 'network' ? elementsPerSample(outputNamed(model.model.graph, 'output').shape) : 2 * top
   const bare = await openSources(files, job.opened, how, job.context, outputs)
   const sources: Source[] = copies ? await withCopiedCells(job, bare, how, hasTypes) : []

@@ -43,5 +43,7 @@ table{border-collapse:collapse;width:100%;font-size:13.5px;font-variant-numeric:
 th,td{padding:7px 12px;text-align:right;vertical-align:top;white-space:nowrap}tbody tr{border-top:1px solid var(--line)}
 thead th{color:var(--soft);font-weight:600}tbody th{font-weight:500}
 th:first-child{text-align:left;white-space:normal;min-width:7em}.models th:first-child{min-width:15em}
+.pictures{display:flex;gap:8px;padding:6px 8px 0}.pictures div{flex:1;min-width:0}.pictures img{display:block;width:100%;max-height:440px;object-fit:contain}
+.key{white-space:nowrap;margin-left:10px}.key i{display:inline-block;width:12px;height:12px;margin-right:4px;border:1px solid var(--soft)}
 .chosen{background:var(--mark)}.chosen th{font-weight:700}
 `

@@ -1,0 +1,60 @@
+import type { Command } from 'commander'
+import { ConfigError } from '../../../base/errors.ts'
+import { replaceFile, requireWritable } from '../../../base/files/replace-file.ts'
+import { listed, shownText } from '../../../base/text/fault-text.ts'
+import { counted, formatMetric, metricTitle } from '../../../base/text/format.ts'
+import { evenSample } from '../../../data/media/collection.ts'
+import { openCollection } from '../../../data/media/find-collection.ts'
+import { filesPage } from '../../../estimators/media/files-page.ts'
+import { forScores, scoreFiles } from '../../../estimators/media/score-files.ts'
+import type { Opened } from '../../../estimators/predict/open-answerer.ts'
+import type { FileInputs } from '../../../nn/inference/answerer.ts'
+import type { CommandContext } from '../../terminal/context.ts'
+import { flagOf } from '../../terminal/output.ts'
+import { formatFacts } from '../../terminal/table.ts'
+import { showJob } from '../predict/show-job.ts'
+import { workerFlags } from '../predict/worker-flags.ts'
+import type { EvaluateFlags } from './evaluate.ts'
+
+const applying = [
+  ...['target', 'label', 'rows', 'out', 'json', 'quiet', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
+  ...workerFlags.map(({ name }) => name),
+]
+
+/** `tutti evaluate` for a model of recordings, images or clips. */
+export async function evaluateFiles(
+  opened: Opened,
+  path: string,
+  report: string,
+  command: Command,
+  context: CommandContext,
+): Promise<void> {
+  const { output } = context
+  const flags = command.opts<EvaluateFlags>()
+  const other = Object.keys(flags).find((name) => command.getOptionValueSource(name) === 'cli' && !applying.includes(name))
+  if (other) throw new ConfigError(`evaluate: ${flagOf(other)} does not apply to a model that reads files (leave the flag out)`)
+  const model = opened.answerer
+  const { input, target, ...columns } = (model.inputs as FileInputs).media
+  if (!target && !model.classes && columns.targetColumn === undefined)
+    throw new ConfigError(`evaluate: ${model.name} predicts no labels — expected a classifier or a regressor (use tutti predict)`)
+  const task = target?.kind ?? (model.classes ? 'classes' : 'values')
+  const note = (text: string): void => output.note(shownText(text))
+  const collection = await openCollection(path, { ...flags, task, known: { input: input.kind, ...columns }, note })
+  const { name, test } = collection
+  const examples = evenSample(test ?? collection.examples, flags.rows ?? Number.POSITIVE_INFINITY)
+  requireWritable(report)
+  using stop = context.interrupts()
+  const showing = { command: 'evaluate', flags, output, stop }
+  const scored = await showJob(opened, forScores, showing, (job) => scoreFiles(job, { ...collection, examples }))
+  const known = (target?.classes ?? model.classes ?? []).map(String)
+  const unknown = scored.classes?.flatMap((each) => (known.includes(each.name) ? [] : each.name)) ?? []
+  if (unknown.length > 0) note(`the model does not know these classes, so they count as mistakes: ${listed(unknown)}`)
+  const origin = shownText(`The model ${model.name} was scored on ${counted(examples.length, test ? 'test file' : 'file')} of ${name}.`)
+  replaceFile(report, Buffer.from(await filesPage(model, scored, { command: 'evaluate', name, origin })))
+  const scores = Object.fromEntries(scored.scores.map((score) => [score.name, score.value]))
+  const lines = scored.scores.map((score) => [metricTitle(score.name), formatMetric(score.name, score.value)] as const)
+  output.result(
+    { model: model.name, task, rows: examples.length, ...scores, classes: scored.classes, report },
+    () => `${origin}\n\n${formatFacts([...lines, ['report', report]])}`,
+  )
+}

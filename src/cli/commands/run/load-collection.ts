@@ -1,0 +1,69 @@
+/** `tutti run` on recordings, images or clips. */
+import { ConfigError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
+import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
+import type { ScoreModel } from '../../../experiments/workloads/workload.ts'
+import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
+import type { AnySystem } from '../../../systems/define.ts'
+import { type RunSettings, spreadOf } from '../../options/run-options.ts'
+import { flagOf, type Output } from '../../terminal/output.ts'
+import { ownWorkloadId } from './model-flag.ts'
+import { forNumbers } from './text-pairs.ts'
+
+/** A column that a flag declares as text stays text. */
+function sourceOptions({ target, task, ignore = [], text = [], categorical = [], split, sheet, headerRow, encoding }: RunSettings) {
+  const others = [ignore, text, categorical].flat(2)
+  const rule = parseSplit(split)
+  return {
+    ...present({ target, task, sheet, headerRow, encoding }),
+    ...(others.length > 0 && { ignore: others }),
+    ...(rule.kind === 'by' && { group: rule.column }),
+  }
+}
+
+/** Whether `--data` names files to decode. A run of tutti 0.4.0 or older read all paths as texts. */
+export async function hasCollection(settings: RunSettings & { readonly isUntyped?: boolean }): Promise<boolean> {
+  if (settings.isUntyped) return false
+  const { namesFiles } = await import('../../../data/media/find-collection.ts')
+  return await namesFiles(settings.data!, sourceOptions(settings))
+}
+
+/** Whether a given network reads the files that `--data` names. A model of texts or tables reads its columns as in its training. */
+export async function readsCollection({ table }: TrainedModel, settings: RunSettings): Promise<boolean> {
+  if (table.media && !table.image) return true
+  return !(table.text ?? table.preparation ?? table.columns) && (await hasCollection(settings))
+}
+
+/** Lists the files of `--data`, lets the workers decode them, and makes the workload. */
+export async function loadCollection(settings: RunSettings, system: AnySystem | undefined, output: Output, given?: TrainedModel) {
+  const unused = ([...forNumbers, 'text', 'query', 'loss', 'maxTokens', 'template'] as const).find((name) => settings[name] !== undefined)
+  if (unused) throw new ConfigError(`${flagOf(unused)}: does not apply to recordings, images or clips (leave the flag out)`)
+  const { openCollection } = await import('../../../data/media/find-collection.ts')
+  const { holdOutFiles } = await import('../../../estimators/media/hold-out-files.ts')
+  const { mediaWorkload } = await import('../../../experiments/workloads/media-workload.ts')
+  const note = (text: string): void => output.note(shownText(text))
+  const { data: path = '', task = given?.table.media?.target?.kind, adapt, freeze, augment, steps, epochs, globalBatchSize } = settings
+  const collection = holdOutFiles(await openCollection(path, { ...sourceOptions(settings), task, note }), settings)
+  const spread = spreadOf({ ...settings })
+  // A pretrained model was already built for its image size.
+  const imageSize = given ? undefined : settings.imageSize
+  const { workload, data } = await mediaWorkload(collection, ownWorkloadId(settings), {
+    ...spread,
+    ...present({ system, given, adapt, freeze, augment, imageSize }),
+    until: present({ steps, epochs }),
+    train: present({ globalBatchSize }),
+    note,
+  })
+  const scoreModel: ScoreModel = async (trained, _, run) => {
+    const { scoreRunOnFiles } = await import('../../../estimators/media/score-files.ts')
+    return await scoreRunOnFiles(trained, collection, { ...spread, ...present({ out: run.out }) }, run)
+  }
+  return { workload: { ...workload, scoreModel }, data, hasFiles: true }
+}
+
+/** @throws {ConfigError} because only collections are augmented */
+export function refuseAugment({ augment }: RunSettings): void {
+  if (augment !== undefined)
+    throw new ConfigError('--no-augment: does not apply — these rows are never flipped or shifted (leave the flag out)')
+}

@@ -1,0 +1,100 @@
+/** Recognises the source of a collection. */
+import { statSync } from 'node:fs'
+import { basename, resolve } from 'node:path'
+import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { readHead } from '../files/byte-stream.ts'
+import { filesFrom } from '../files/folder-entries.ts'
+import { isFolder } from '../files/part-files.ts'
+import { markedEncoding } from '../files/text-bytes.ts'
+import { type Collection, fileNouns, inputNameOf } from './collection.ts'
+import { forWorkers } from './media-file.ts'
+import { findCocoFolders, looksLikeCoco, readCoco } from './sources/coco.ts'
+import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
+import { findPathTable } from './sources/path-table.ts'
+import { isFile, type ReadSource, type SourceOptions } from './sources/source.ts'
+import { findYoloFolder, readYoloSettings, yamlFile } from './sources/yolo.ts'
+
+/** The paths in a binary table can only be seen by decoding it, which would delay every large table. */
+const mostBinaryBytes = 2 ** 20
+
+/** Whether a path is a collection, and not an ordinary table. A folder with classes of images has its own reader, so it does not count. */
+export async function namesFiles(path: string, options: Omit<SourceOptions, 'note'>): Promise<boolean> {
+  try {
+    return (
+      (isFolder(path) || isFile(path)) &&
+      (await findSource(path, { ...options, note() {} }, options.known !== undefined && !isFolder(path))) !== undefined
+    )
+  } catch (error) {
+    // The reader of tables reports the cause.
+    if (error instanceof TuttiError) return false
+    throw error
+  }
+}
+
+/** Lists the files and their labels. @throws {DataError} with the row, if a file is missing */
+export async function openCollection(path: string, options: SourceOptions): Promise<Collection> {
+  const read = await findSource(path, options, true)
+  if (!read) {
+    const what = `data: ${basename(path)} has no ${options.known ? `${fileNouns[options.known.input]}s` : 'recordings, images or clips'}`
+    throw new ConfigError(faultText(what, 'folders of them, a table with their paths, or COCO JSON', 'other data', 'check the path'))
+  }
+  const collection = await read()
+  requireFit(collection, options)
+  const { examples, test } = collection
+  return { ...collection, examples: examples.map(forWorkers), ...(test && { test: test.map(forWorkers) }) }
+}
+
+async function findSource(path: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
+  if (isFolder(path)) return findInFolder(resolve(path), options, isRequired)
+  if (inputNameOf(path)) return undefined
+  if (yamlFile.test(path)) return () => readYoloSettings(path, options)
+  const head = await headOf(path)
+  if (looksLikeCoco(head)) return () => readCoco(path, options.note)
+  const isBinary = /\.(parquet|arrow|feather|xlsx)$/i.test(path)
+  const mayHavePaths = isBinary ? statSync(path).size <= mostBinaryBytes : head.match(/\.[a-z3][a-z\d]{1,3}\b/gi)?.some(inputNameOf)
+  return isRequired || mayHavePaths ? await findPathTable(path, options, isRequired) : undefined
+}
+
+async function headOf(path: string): Promise<string> {
+  const bytes = await readHead(path, 2 ** 16)
+  return new TextDecoder(markedEncoding(bytes)).decode(bytes)
+}
+
+export const isCoco = async (path: string): Promise<boolean> => isFile(path) && looksLikeCoco(await headOf(path))
+
+function findInFolder(folder: string, options: SourceOptions, isRequired: boolean): ReadSource | undefined {
+  const files = filesFrom(folder)
+    .map((file) => file.slice(folder.length + 1))
+    .filter((file) => !file.includes('__MACOSX'))
+  const input = options.known?.input ?? mostCommonInput(files)
+  if (input === undefined || !files.some((file) => inputNameOf(file) === input)) return undefined
+  if (input !== 'image') return classFolders(folder, files, input, options)
+  const found =
+    options.task === 'classes' ? [] : [findCocoFolders, findYoloFolder, findMaskFolders].map((find) => find(folder, files, options))
+  return found.find(Boolean) ?? (isRequired ? classFolders(folder, files, input, options) : undefined)
+}
+
+const tableOptions = {
+  target: 'target',
+  ignore: 'ignore',
+  group: 'a split by a column',
+  sheet: 'sheet',
+  headerRow: 'headerRow',
+  encoding: 'encoding',
+} as const
+
+function requireFit({ name, input, target, column }: Collection, options: SourceOptions): void {
+  const unused = Object.entries(tableOptions).find(([option]) => options[option as keyof typeof tableOptions] !== undefined)
+  if (unused && column === undefined)
+    throw new ConfigError(
+      faultText(`data: ${unused[1]} does not apply to ${name}`, 'a table', 'files with their own labels', 'leave it out'),
+    )
+  if (options.task !== undefined && options.task !== target)
+    throw new ConfigError(faultText(`data: ${name} has other labels`, options.task, target, 'check the path and the task'))
+  const needed = target === 'text' ? 'audio' : target === 'mask' ? 'image' : input
+  if (input !== needed)
+    throw new ConfigError(
+      faultText(`data: the task ${target} does not fit ${name}`, `${fileNouns[needed]}s`, `${fileNouns[input]}s`, 'check the target'),
+    )
+}

@@ -1,0 +1,106 @@
+import { faultAt } from '../../files/file-fault.ts'
+import { allExamples, evenSample, type Example } from '../collection.ts'
+import { contentOf, withRow } from '../media-file.ts'
+import { ffmpeg } from './ffmpeg.ts'
+import type { AudioInput, InputKind } from './input-kind.ts'
+import { framesPerSecond, logMel } from './log-mel.ts'
+import { resample } from './resample.ts'
+import { readWav, type Sound } from './wav.ts'
+
+/** Models for speech use this rate. A new network takes a lower one if most recordings have that. */
+const usualRate = 16_000
+const melBands = 40
+/** The longest input of a new network, for a transcript and for other targets. */
+const mostSeconds = { text: 30, other: 10 }
+/** A recording that stays whole may be sped up by this factor. */
+const mostSpeed = 2
+
+export const audio: InputKind<AudioInput> = {
+  async choose(collection) {
+    const examples = allExamples(collection)
+    const isWhole = collection.target === 'text'
+    const [rates, lengths]: number[][] = [[], []]
+    for (const file of [...evenSample(examples, 32), ...(isWhole ? likelyLongest(examples) : [])]) {
+      const { samples, rate } = await withRow(file, async () => soundOf(await contentOf(file), file.path))
+      rates.push(rate)
+      lengths.push(samples.length / rate)
+    }
+    // Every row is computed at the full length, so the few longest recordings are sped up a little.
+    const usual = Math.max(...lengths.slice(0, 32))
+    const seconds = Math.min(Math.max(usual, Math.max(...lengths) / 1.5), isWhole ? mostSeconds.text : mostSeconds.other)
+    const rate = Math.min(usualRate, rates.sort((a, b) => a - b)[rates.length >> 1])
+    return { kind: 'audio', rate, bands: melBands, length: 16 * Math.ceil((seconds * framesPerSecond) / 16) }
+  },
+  shapes: '[samples], [bands, frames] or [1, bands, frames]',
+  forShape(shape) {
+    const own = shape[0] === 1 ? shape.slice(1) : shape
+    if (own.length === 1) return { kind: 'audio', rate: usualRate, length: own[0] }
+    return own.length === 2 ? { kind: 'audio', rate: usualRate, bands: own[0], length: own[1] } : undefined
+  },
+  typeOf: ({ bands, length }) => (bands ? { dtype: 'uint8', shape: [1, bands, length] } : { dtype: 'float32', shape: [length] }),
+  decoder({ rate, bands, length }, fitting) {
+    const room = bands ? Math.floor((length * rate) / framesPerSecond) : length
+    const rowOf = bands ? logMel(rate, bands, length) : (samples: Float32Array) => padded(samples, length)
+    return async (content, path) => {
+      const samples = resample(await soundOf(content, path), rate)
+      if (samples.length <= room) return { parts: [rowOf(samples)] }
+      if (fitting === 'loudest') return { parts: [rowOf(loudestPart(samples, room))] }
+      if (fitting === 'cut') return { parts: cutAtPauses(samples, room, rate).map((part) => rowOf(part)) }
+      const most = bands ? mostSpeed * room : room
+      if (samples.length <= most) return { parts: [rowOf(samples)] }
+      const [expected, got] = [most, samples.length].map((count) => `${(count / rate).toFixed(1)} s`)
+      throw faultAt({ area: 'audio', path }, 'the recording is too long', `at most ${expected}`, got, 'cut it and its text into sentences')
+    }
+  },
+}
+
+async function soundOf(content: Uint8Array, path: string): Promise<Sound> {
+  const place = { area: 'audio', path } as const
+  const asWav = () => ffmpeg(content, place, ['-map', '0:a:0', '-ac', '1', '-c:a', 'pcm_f32le', '-f', 'wav'])
+  const sound = content.length === 0 ? undefined : (readWav(content, path) ?? readWav(await asWav(), path))
+  if (sound?.samples.length) return sound
+  throw faultAt(place, 'the recording is empty', 'samples', 'none', 'fetch it again, or remove it')
+}
+
+/** The largest files, and those with the longest texts. */
+function likelyLongest(examples: readonly Example[]): Example[] {
+  const largest = (sizeOf: (example: Example) => number) => examples.toSorted((a, b) => sizeOf(b) - sizeOf(a)).slice(0, 4)
+  return [...largest(({ ref }) => ref?.sizeBytes ?? 0), ...largest(({ label = '' }) => label.length)]
+}
+
+function padded(samples: Float32Array, length: number): Float32Array {
+  const row = new Float32Array(length)
+  row.set(samples)
+  return row
+}
+
+/** The start of the `length` consecutive samples with the most energy, or with `sign` −1, the least. */
+function extremeStart(samples: Float32Array, length: number, sign: 1 | -1): number {
+  let [gain, best, start] = [0, 0, 0]
+  for (let end = length; end < samples.length; end++) {
+    gain += sign * (samples[end] ** 2 - samples[end - length] ** 2)
+    if (gain <= best) continue
+    best = gain
+    start = end - length + 1
+  }
+  return start
+}
+
+function loudestPart(samples: Float32Array, length: number): Float32Array {
+  const start = extremeStart(samples, length, 1)
+  return samples.subarray(start, start + length)
+}
+
+/** Each part ends in the quietest tenth of a second of its second half. */
+function cutAtPauses(samples: Float32Array, room: number, rate: number): Float32Array[] {
+  const half = Math.ceil(room / 2)
+  const pause = Math.min(room - half, Math.round(rate / 10))
+  const parts: Float32Array[] = []
+  let rest = samples
+  while (rest.length > room) {
+    const end = half + extremeStart(rest.subarray(half, room), pause, -1) + (pause >> 1)
+    parts.push(rest.subarray(0, end))
+    rest = rest.subarray(end)
+  }
+  return [...parts, rest]
+}

@@ -1,0 +1,34 @@
+import { asPlanes, extentOf, resizedPixels, stretchedPixels } from '../../readers/image-file.ts'
+import { evenSample, type TargetName } from '../collection.ts'
+import { contentOf, withRow } from '../media-file.ts'
+import type { Extent, ImageInput, InputKind } from './input-kind.ts'
+
+/** The networks for images halve them five times. */
+const sideUnit = 32
+
+/** The longer side of the images of a new network, in pixels, unless the files are smaller. */
+const usualSide = (target: TargetName): number => (target === 'boxes' ? 256 : target === 'mask' ? 192 : 128)
+
+export const image: InputKind<ImageInput> = {
+  async choose({ examples, target }, side) {
+    const extents: Extent[] = []
+    for (const file of evenSample(examples, 15)) extents.push(await withRow(file, async () => extentOf(await contentOf(file), file.path)))
+    const median = (name: keyof Extent): number => extents.map((extent) => extent[name]).sort((a, b) => a - b)[extents.length >> 1]
+    const longer = Math.max(median('height'), median('width'))
+    const scale = (side ?? Math.min(longer, usualSide(target))) / longer
+    const scaled = (name: keyof Extent): number => sideUnit * Math.max(2, Math.round((scale * median(name)) / sideUnit))
+    return { kind: 'image', channels: 3, size: [scaled('height'), scaled('width')] }
+  },
+  shapes: '[3, height, width] or [1, height, width]',
+  forShape([channels, ...size]) {
+    if (size.length !== 2 || (channels !== 1 && channels !== 3)) return undefined
+    return { kind: 'image', channels, size: [size[0], size[1]] }
+  },
+  typeOf: ({ channels, size }) => ({ dtype: 'uint8', shape: [channels, ...size] }),
+  decoder:
+    ({ channels, size, resize }) =>
+    async (content, path) => {
+      const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, size))
+      return { parts: [resize ? data : asPlanes(data, channels, new Uint8Array(channels * size[0] * size[1]))], extent }
+    },
+}

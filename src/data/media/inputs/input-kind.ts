@@ -1,0 +1,57 @@
+/** An input kind turns a file into an array of a fixed shape. A saved model has its {@link MediaInput}. */
+import type { ImageResize } from '../../image-resize.ts'
+import type { Collection } from '../collection.ts'
+
+export interface AudioInput {
+  readonly kind: 'audio'
+  /** Samples per second. */
+  readonly rate: number
+  /** The number of mel bands. Without it, the model takes the samples. */
+  readonly bands?: number
+  /** The number of frames, or of samples. */
+  readonly length: number
+}
+
+export interface ImageInput {
+  readonly kind: 'image'
+  readonly channels: 1 | 3
+  /** Images are stretched to this size, so that masks and boxes keep their relative places. */
+  readonly size: ImageResize['size']
+  /** For a pretrained classifier: its own way to resize and crop. */
+  readonly resize?: ImageResize
+}
+
+export interface VideoInput {
+  readonly kind: 'video'
+  readonly frames: number
+  readonly size: readonly [height: number, width: number]
+}
+
+export type MediaInput = AudioInput | ImageInput | VideoInput
+
+/** The size of a photo as a viewer shows it, and the EXIF orientation of its stored pixels. */
+export interface Extent {
+  readonly width: number
+  readonly height: number
+  readonly orientation: number
+}
+
+export interface Decoded {
+  /** The rows for the model. Bytes stand for 0 to 1. Only `cut` gives more than one row. */
+  readonly parts: readonly (Uint8Array | Float32Array)[]
+  readonly extent?: Extent
+}
+
+/** How a long recording fits the model: only its `loudest` part counts, it stays `whole` but faster, or it is `cut` at pauses. */
+export type Fitting = 'loudest' | 'whole' | 'cut'
+
+export interface InputKind<Input extends MediaInput> {
+  /** Chooses the input of a new network from some of the files. @param side - The longer side of images, in pixels */
+  choose(collection: Collection, side: number | undefined): Promise<Input>
+  /** The input for a given network. Undefined if this shape is not one of `shapes`. */
+  forShape(shape: readonly number[]): Input | undefined
+  readonly shapes: string
+  typeOf(input: Input): { readonly dtype: 'uint8' | 'float32'; readonly shape: readonly number[] }
+  /** The result throws a `DataError` with `path` if the content is damaged. */
+  decoder(input: Input, fitting: Fitting): (content: Uint8Array, path: string) => Promise<Decoded>
+}

@@ -1,0 +1,82 @@
+/** Reads WAV files with integer or floating-point samples. Other encodings are left to ffmpeg. */
+import { faultAt } from '../../files/file-fault.ts'
+
+/** One channel, with samples from −1 to 1. `rate` is in samples per second. */
+export interface Sound {
+  readonly samples: Float32Array
+  readonly rate: number
+}
+
+type ReadSample = (view: DataView, at: number) => number
+
+/** The keys are the format tag and the bytes of one sample. */
+const encodings: Readonly<Record<string, ReadSample | undefined>> = {
+  '1:1': (view, at) => (view.getUint8(at) - 128) / 2 ** 7,
+  '1:2': (view, at) => view.getInt16(at, true) / 2 ** 15,
+  '1:3': (view, at) => ((view.getInt8(at + 2) << 16) | view.getUint16(at, true)) / 2 ** 23,
+  '1:4': (view, at) => view.getInt32(at, true) / 2 ** 31,
+  '3:4': (view, at) => view.getFloat32(at, true),
+  '3:8': (view, at) => view.getFloat64(at, true),
+}
+
+const extensibleTag = 0xfffe
+/** A program that writes to a pipe cannot know the size of its samples, and gives 0 or at least this number. */
+const unknownSize = 0x7ff0_0000
+/** Some recorders count their header as samples. */
+const sparedBytes = 128
+const rates = { least: 1000, most: 768_000 }
+
+/**
+ * Averages all channels.
+ * @returns undefined for another format or encoding
+ * @throws {DataError} if the file is damaged
+ */
+export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
+  const textAt = (at: number): string => String.fromCharCode(...bytes.subarray(at, at + 4))
+  if (textAt(0) !== 'RIFF' || textAt(8) !== 'WAVE') return undefined
+  const damaged = (expected: string, got: string) =>
+    faultAt({ area: 'audio', path }, 'the recording is damaged', expected, got, 'fetch it again, or remove it')
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  let format: Format | undefined
+  for (let start = 20; start <= bytes.length; ) {
+    const [name, size, left] = [textAt(start - 8), view.getUint32(start - 4, true), bytes.length - start]
+    if (name === 'fmt ' && size >= 16 && size <= left) format = formatAt(view, start, size)
+    if (name === 'data') {
+      if (!format) return undefined
+      const { rate } = format
+      if (rate < rates.least || rate > rates.most) throw damaged(`${rates.least} to ${rates.most} samples per second`, String(rate))
+      if (size < unknownSize && size > left + sparedBytes) throw damaged(`${size} bytes of samples`, String(left))
+      const samples = mixed(view, start, Math.min(size || left, left), format)
+      if (!samples.every(Number.isFinite)) throw damaged('finite samples', 'NaN or infinity')
+      return { samples, rate }
+    }
+    start += 8 + size + (size % 2)
+  }
+  throw damaged('samples after the header', 'none')
+}
+
+interface Format {
+  readonly channels: number
+  readonly rate: number
+  readonly sampleBytes: number
+  readonly read: ReadSample
+}
+
+function formatAt(view: DataView, start: number, size: number): Format | undefined {
+  const field = (offset: number): number => view.getUint16(start + offset, true)
+  const tag = field(0) === extensibleTag && size >= 26 ? field(24) : field(0)
+  const channels = field(2)
+  const sampleBytes = field(12) / channels
+  const read = 8 * sampleBytes >= field(14) ? encodings[`${tag}:${sampleBytes}`] : undefined
+  return read && { channels, rate: view.getUint32(start + 4, true), sampleBytes, read }
+}
+
+function mixed(view: DataView, start: number, size: number, { channels, sampleBytes, read }: Format): Float32Array {
+  const samples = new Float32Array(Math.floor(size / (channels * sampleBytes)))
+  for (let i = 0, at = start; i < samples.length; i++) {
+    let sum = 0
+    for (let channel = 0; channel < channels; channel++, at += sampleBytes) sum += read(view, at)
+    samples[i] = sum / channels
+  }
+  return samples
+}

@@ -1,0 +1,78 @@
+/** Collections whose labels follow from their folders: one folder for each class, or `images` beside `masks`. */
+import { basename, dirname, join } from 'node:path'
+import { ConfigError } from '../../../base/errors.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
+import { imageFile } from '../../files/part-files.ts'
+import { fileNouns, type InputName, inputNameOf } from '../collection.ts'
+import { inSets, partsOfPath, type ReadSource, type SetName, setOfFile, setOfFolder, type SourceOptions, withoutEnding } from './source.ts'
+
+const imageFolder = /^(?:(\w+)[_-])?(?:(?:jpeg)?images?|imgs?|img_dir|photos)$/i
+/** If a collection has several of these, the first one has the classes of the pixels. */
+const maskFolders = ['masks?|segmentationclass', 'labels?|gt|ground_?truths?|segmentations?', 'annotations?|ann_dir'].map(
+  (names) => new RegExp(`^(?:(\\w+?)[_-])??(?:${names})$`, 'i'),
+)
+const roleInName = /[_-](image|img|sat|mask|label|gt|seg|segmentation|annotation|l)$|^(image|img|mask|label)[_-]/i
+
+/** The images in folders of one role, by their paths without that role: `train_masks/7_mask.png` becomes `train/7`. */
+function byKey(images: readonly string[], role: RegExp): [key: string, file: string][] {
+  return images.flatMap((file): [string, string][] => {
+    const folders = partsOfPath(dirname(file))
+    if (!folders.some((name) => role.test(name))) return []
+    return [[join(...folders.map((name) => name.replace(role, '$1')), withoutEnding(basename(file)).replace(roleInName, '')), file]]
+  })
+}
+
+/** @param files - Relative to the folder */
+export function findMaskFolders(folder: string, files: readonly string[], { note }: SourceOptions): ReadSource | undefined {
+  const all = files.filter((file) => imageFile.test(file))
+  const images = byKey(all, imageFolder)
+  if (images.length === 0) return undefined
+  const masks = maskFolders
+    .map((role) => new Map(byKey(all, role)))
+    .find((found) => images.some(([key, file]) => (found.get(key) ?? file) !== file))
+  if (!masks) return undefined
+  return async () => {
+    const [paired, single] = [true, false].map((hasMask) => images.filter(([key]) => masks.has(key) === hasMask))
+    note(`each image has its mask, as ${paired[0][1]} has ${masks.get(paired[0][0])}`)
+    if (single.length > 0) note(`images without a mask, such as ${single[0][1]}, are left out, here ${single.length}`)
+    const rows = paired.map(
+      ([key, file]) => [setOfFile(key), { path: join(folder, file), mask: { path: join(folder, masks.get(key)!) } }] as const,
+    )
+    return { name: basename(folder), input: 'image', target: 'mask', ...inSets(rows, note) }
+  }
+}
+
+/** The kind of most files. Undefined if most are no recordings, images or clips. */
+export function mostCommonInput(files: readonly string[]): InputName | undefined {
+  const counts = new Map<InputName | undefined, number>()
+  for (const kind of files.map(inputNameOf)) counts.set(kind, (counts.get(kind) ?? 0) + (kind ? 1 : 1 / 4))
+  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0]
+}
+
+/** The set of a file, and its other folders. A single folder is a class, because there are also recordings of trains. */
+function placeOf(file: string): { set: SetName | undefined; names: string[] } {
+  const names = partsOfPath(file).slice(0, -1)
+  const at = names.slice(0, -1).findIndex(setOfFolder)
+  return at < 0 ? { set: undefined, names } : { set: setOfFolder(names[at]), names: names.toSpliced(at, 1) }
+}
+
+/** The class of a file is its first folder that is neither a set nor common to all files. */
+export function classFolders(folder: string, files: readonly string[], input: InputName, { note, task }: SourceOptions): ReadSource {
+  return async () => {
+    const own = files.filter((file) => inputNameOf(file) === input)
+    const places = own.map(placeOf)
+    const paths = places.map(({ names }) => names)
+    const inFolders = paths.filter((names) => names.length > 0)
+    if (inFolders.every((names) => setOfFolder(names.at(-1)!) && names.length === 1)) {
+      const what = `data: the ${fileNouns[input]}s in ${basename(folder)} have no labels`
+      throw new ConfigError(faultText(what, 'one subfolder per class', 'none', 'or name a table with their paths and labels'))
+    }
+    let depth = 0
+    while (inFolders.every((names) => names.length > depth + 1 && names[depth] === inFolders[0][depth])) depth++
+    const rows = own.flatMap((file, at) =>
+      paths[at].length > 0 ? [[places[at].set, { path: join(folder, file), label: paths[at][depth].normalize('NFC') }] as const] : [],
+    )
+    if (rows.length < own.length) note(`files outside the folders of the classes are left out, here ${own.length - rows.length}`)
+    return { name: basename(folder), input, target: task === 'text' ? task : 'classes', ...inSets(rows, note) }
+  }
+}

@@ -1,0 +1,161 @@
+/** A table with a column of paths. */
+import { basename } from 'node:path'
+import { ConfigError, DataError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
+import { faultText, listed } from '../../../base/text/fault-text.ts'
+import { counted } from '../../../base/text/format.ts'
+import { upTo } from '../../../base/up-to.ts'
+import { excerpt } from '../../files/file-fault.ts'
+import { columnIndex } from '../../readers/table-columns.ts'
+import { cellBlocks } from '../../tables/cell-blocks.ts'
+import { cellAt } from '../../tables/cells.ts'
+import { textOf } from '../../tables/columns.ts'
+import { type Collection, evenSample, type Example, fileNouns, type InputName, inputNameOf, type TargetName } from '../collection.ts'
+import type { MediaFile } from '../media-file.ts'
+import { isFile, pathRule, type ReadSource, type SourceOptions } from './source.ts'
+
+interface Table {
+  readonly path: string
+  /** The cells of each column by its name. */
+  readonly columns: Map<string, string[]>
+  readonly places: string[]
+  readonly hasHeader: boolean
+}
+
+/** The usual guess of a header needs numbers. Here, the first line is one unless it names a file. */
+async function readTable(path: string, options: SourceOptions, mostRows = Number.POSITIVE_INFINITY): Promise<Table> {
+  const { sheet, headerRow, encoding, delimiter, header = true } = options
+  const table: Table = { path, columns: new Map(), places: [], hasHeader: header !== false }
+  const { columns, places } = table
+  for await (const { names, rows, cellsAt, lines } of cellBlocks(path, present({ sheet, headerRow, encoding, delimiter, header }))) {
+    if (header && names.some(inputNameOf)) return await readTable(path, { ...options, header: false }, mostRows)
+    const first = places.length
+    for (const [at, name] of names.entries()) {
+      const [cells, texts] = [cellsAt(at), columns.get(name) ?? []]
+      for (let row = 0; row < rows; row++) texts[first + row] = Number.isNaN(cellAt(cells, row)) ? '' : textOf(cellAt(cells, row)).trim()
+      columns.set(name, texts)
+    }
+    for (const number of lines?.() ?? upTo(rows).map((row) => first + row + 1))
+      places.push(`${basename(path)} ${lines ? 'line' : 'row'} ${number}`)
+    if (places.length >= mostRows) break
+  }
+  return table
+}
+
+const filledCells = ({ columns }: Table, name: string): string[] => columns.get(name)!.filter(Boolean)
+
+function columnNamed({ columns }: Table, option: string, column: string | number): string {
+  const names = [...columns.keys()]
+  const place = columns.has(String(column)) ? column : column === 'first' ? 0 : column === 'last' ? -1 : column
+  return names[columnIndex(option, place, names.length, names)]
+}
+
+/** The kind of the files that most cells of a column name. */
+function kindOfColumn(table: Table, name: string): InputName | undefined {
+  const kinds = evenSample(filledCells(table, name), 20).map(inputNameOf)
+  return kinds.find((kind) => kind && 2 * kinds.filter((other) => other === kind).length > kinds.length)
+}
+
+const address = /^\w{2,}:\/\//
+
+const looksLikeMasks = (name: string): boolean => /mask|label|annot|seg|truth/i.test(name)
+
+/** The columns that may have the inputs, with the most likely one first. */
+function inputColumns(table: Table, { ignore = [], target, known }: SourceOptions): string[] {
+  const others = [...ignore.map((each) => columnNamed(table, 'ignore', each)), target !== undefined && columnNamed(table, 'target', target)]
+  const fits = (kind: InputName | undefined): boolean => kind !== undefined && kind === (known?.input ?? kind)
+  const rank = (name: string): number => (name === known?.column ? -1 : Number(looksLikeMasks(name)))
+  return [...table.columns.keys()]
+    .filter((name) => !others.includes(name) && fits(kindOfColumn(table, name)))
+    .sort((a, b) => rank(a) - rank(b))
+}
+
+function hasFiles(table: Table, column: string): boolean {
+  const cells = filledCells(table, column)
+  return evenSample(cells, 20).map(pathRule(table.path, cells)).some(isFile)
+}
+
+/** Undefined for an ordinary table. Names of files that are not there stay texts, unless the table has nothing else to learn from. */
+export async function findPathTable(path: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
+  const start = await readTable(path, options, 1)
+  const candidates = inputColumns(start, options)
+  const hasAddresses = candidates.some((name) => address.test(filledCells(start, name)[0]))
+  const isCertain = isRequired || (start.columns.size <= 2 && !hasAddresses)
+  const column = candidates.find((name) => hasFiles(start, name)) ?? (isCertain ? candidates[0] : undefined)
+  return column === undefined ? undefined : async () => collectionOf(await readTable(path, options), column, options)
+}
+
+/** The files of a table without labels. @throws {ConfigError} if no column has files that the model reads */
+export async function filesOfTable(path: string, options: SourceOptions & Required<Pick<SourceOptions, 'known'>>) {
+  const table = await readTable(path, options)
+  const [column] = inputColumns(table, options)
+  if (column !== undefined) return upTo(table.places.length).map(fileIn(table, column))
+  const what = `predict: ${basename(path)} names no ${fileNouns[options.known.input]}s`
+  throw new ConfigError(faultText(what, 'a column of paths', listed([...table.columns.keys()]), 'write each path with its ending'))
+}
+
+function fileIn(table: Table, column: string): (row: number) => MediaFile {
+  const localPath = pathRule(table.path, filledCells(table, column))
+  return (row) => {
+    const [cell, place] = [table.columns.get(column)![row], table.places[row]]
+    if (cell && !address.test(cell) && !cell.includes('\0')) return { path: localPath(cell), place }
+    const [got, fix] = cell ? [excerpt(cell), 'download the file first'] : ['an empty cell', 'fill it, or remove the row']
+    throw new DataError(faultText(`data: ${place}: the column ${column} names no file`, 'a local path', got, fix))
+  }
+}
+
+function collectionOf(table: Table, column: string, options: SourceOptions): Collection {
+  const { group, note } = options
+  const name = basename(table.path)
+  const targetColumn = targetColumnOf(table, column, options)
+  const labels = table.columns.get(targetColumn)!
+  const rows = upTo(table.places.length).filter((row) => labels[row])
+  if (rows.length === 0) throw new DataError(faultText(`data: ${name} has no labels`, `some in ${targetColumn}`, 'none', 'name the target'))
+  if (rows.length < table.places.length) note(`${name}: leaving out ${counted(table.places.length - rows.length, 'row')} without a target`)
+  const input = kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!
+  const hasMasks = kindOfColumn(table, targetColumn) === 'image'
+  const target = hasMasks ? 'mask' : (options.task ?? taskOf(filledCells(table, targetColumn), input))
+  if (target === 'boxes' || (target === 'mask' && !hasMasks)) {
+    const expected = target === 'mask' ? 'a column with their paths' : "COCO JSON, or folders in YOLO's format"
+    throw new ConfigError(
+      faultText(`data: ${name} has no ${target === 'mask' ? 'masks' : target}`, expected, targetColumn, 'check the file'),
+    )
+  }
+  if (!options.known)
+    note(`${name}: the model reads only the files in the column ${column}, and learns the column ${targetColumn} as ${target}`)
+  const groups = group === undefined ? undefined : table.columns.get(columnNamed(table, 'split', group))
+  const [fileAt, maskAt] = [fileIn(table, column), hasMasks && fileIn(table, targetColumn)]
+  const examples = rows.map(
+    (row): Example => ({
+      ...fileAt(row),
+      ...(maskAt ? { mask: maskAt(row) } : { label: target === 'values' ? numberText(labels[row], table.places[row]) : labels[row] }),
+      ...(groups && { group: groups[row] ?? '' }),
+    }),
+  )
+  return { name, input, target, column, targetColumn, examples }
+}
+
+function targetColumnOf(table: Table, column: string, { target, known, group, ignore = [] }: SourceOptions): string {
+  const named = target ?? (table.hasHeader && table.columns.size > 2 ? known?.targetColumn : undefined)
+  if (named !== undefined) return columnNamed(table, 'target', named)
+  const taken = [column, group, ...ignore.map((each) => columnNamed(table, 'ignore', each))]
+  const last = [...table.columns.keys()].findLast((name) => !taken.includes(name))
+  if (last !== undefined) return last
+  throw new ConfigError(faultText(`data: ${basename(table.path)} has no target`, 'a column of labels', 'only paths', 'add one'))
+}
+
+const numberIn = (cell: string): number => Number(cell.replace(/^(-?\d+),(\d+)$/, '$1.$2'))
+
+function numberText(cell: string, place: string): string {
+  if (Number.isFinite(numberIn(cell))) return String(numberIn(cell))
+  throw new DataError(faultText(`data: ${place}: the target cannot be read`, 'a number', excerpt(cell), 'correct it, or empty the cell'))
+}
+
+/** Integers are classes if they are few, or count from 0 or 1 without a gap. Texts of recordings are transcripts unless they repeat. */
+function taskOf(labels: readonly string[], input: InputName): TargetName {
+  const numbers = [...new Set(labels)].map(numberIn)
+  const doRepeat = numbers.length <= labels.length / 4
+  if (!numbers.every(Number.isFinite)) return input === 'audio' && !doRepeat && labels.some((text) => /\s/.test(text)) ? 'text' : 'classes'
+  const areCodes = numbers.length <= 20 || (doRepeat && numbers.every((number) => number >= 0 && number <= numbers.length))
+  return numbers.every(Number.isInteger) && areCodes ? 'classes' : 'values'
+}

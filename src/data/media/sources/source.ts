@@ -1,0 +1,94 @@
+/** The options and helpers that all sources of collections share. */
+import { existsSync, statSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { subfolders } from '../../files/folder-entries.ts'
+import type { CellOptions } from '../../tables/cell-blocks.ts'
+import { type Collection, evenSample, type Example, type InputName, type TargetName } from '../collection.ts'
+
+export interface SourceOptions extends Pick<CellOptions, 'sheet' | 'headerRow' | 'encoding' | 'delimiter' | 'header'> {
+  /** The column of the labels (default: the last one that has no inputs). */
+  readonly target?: string | number | undefined
+  readonly task?: TargetName | undefined
+  /** Columns that are not read as files. */
+  readonly ignore?: readonly (string | number)[] | undefined
+  /** The column by which the rows are held out. */
+  readonly group?: string | undefined
+  /** The facts of a trained model. They decide where the source alone would leave a choice. */
+  readonly known?: {
+    readonly input: InputName
+    readonly column?: string | undefined
+    readonly targetColumn?: string | undefined
+  }
+  readonly note: (text: string) => void
+}
+
+/** A source is recognised quickly, and read only when this is called. */
+export type ReadSource = () => Promise<Collection>
+
+export const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile()
+
+/** The names in a path of Linux, macOS or Windows. */
+export const partsOfPath = (path: string): string[] => path.split(/[\\/]+/)
+
+export const withoutEnding = (path: string): string => path.replace(/\.[^./\\]+$/, '')
+
+const setNames = {
+  train: /^train(ing)?(_?set|\d{4})?$/i,
+  test: /^test(ing)?(_?set|\d{4})?$/i,
+  validation: /^(val(id(ation)?)?|dev)(_?set|\d{4})?$/i,
+}
+
+export type SetName = keyof typeof setNames
+
+/** The set of rows that the name of a folder stands for. */
+export const setOfFolder = (name: string): SetName | undefined =>
+  (Object.keys(setNames) as SetName[]).find((set) => setNames[set].test(name))
+
+/** @param path - A file, relative to the folder of its collection */
+export const setOfFile = (path: string): SetName | undefined => partsOfPath(dirname(path)).map(setOfFolder).find(Boolean)
+
+/** Chooses the training and test rows. Without a training set, all rows belong together. */
+export function inSets(
+  rows: readonly (readonly [SetName | undefined, Example])[],
+  note: SourceOptions['note'],
+): Pick<Collection, 'examples' | 'test'> {
+  const rowsOf = (name: SetName): Example[] => rows.flatMap(([set, example]) => (set === name ? example : []))
+  const examples = rowsOf('train')
+  if (examples.length === 0) return { examples: rows.map(([, example]) => example) }
+  // The test images of a contest have no labels.
+  const scored = (['test', 'validation'] as const).find((name) => rowsOf(name).some(({ boxes }) => boxes?.length !== 0))
+  const test = scored && rowsOf(scored)
+  const others = rows.length - examples.length - (test?.length ?? 0)
+  if (others > 0) note(`files outside the training ${scored ? `and ${scored} sets` : 'set'} are left out, here ${others}`)
+  return { examples, ...(test && { test }) }
+}
+
+/**
+ * Finds out where the paths in a list begin. They may be relative to a folder near the list, or come from another machine. One rule
+ * applies to all, so a missing file is never replaced by another one of its name.
+ * @param list - The file with the paths
+ * @returns the function that gives the local path
+ */
+export function pathRule(list: string, paths: readonly string[]): (path: string) => string {
+  const sample = evenSample(paths, 20)
+  const folder = dirname(resolve(list))
+  const plain = (path: string): string => resolve(folder, path.replaceAll('\\', '/'))
+  const hitsOf = (rule: typeof plain): number => sample.filter((path) => isFile(rule(path))).length
+  if (2 * hitsOf(plain) >= sample.length) return plain
+  const bases = foldersNear(folder, basename(list))
+  for (let skipped = 0; skipped < Math.min(32, partsOfPath(sample[0]).length); skipped++)
+    for (const base of bases) {
+      const rule = (path: string): string => join(base, partsOfPath(path).slice(skipped).join('/'))
+      if (2 * hitsOf(rule) >= sample.length) return rule
+    }
+  return plain
+}
+
+/** Subfolders come first if the list has their name, as `instances_val2017.json` has that of `val2017`. */
+function foldersNear(folder: string, list: string): string[] {
+  const below = (path: string): string[] => subfolders(path).map((name) => join(path, name))
+  const roots = /^(annotations?|labels?|meta(data)?|etc|splits?|lists?)$/i.test(basename(folder)) ? [folder, dirname(folder)] : [folder]
+  const inner = roots.flatMap(below).flatMap((path) => (/^(images|audio|videos)$/i.test(basename(path)) ? [path, ...below(path)] : path))
+  const named = inner.filter((path) => list.includes(basename(path)))
+  return [...new Set([folder, process.cwd(), dirname(folder), ...named, ...inner.slice(0, 50)])]
+}

@@ -1,0 +1,120 @@
+/** Finds the classes of masks from their pixels. A value is a grey level, or `colourMark` plus the three bytes of a colour. */
+import { DataError } from '../../../base/errors.ts'
+import { faultText, listed } from '../../../base/text/fault-text.ts'
+import { labelPixels } from '../../readers/image-file.ts'
+import { splitCounter } from '../../splits/progress.ts'
+import type { ItemTask } from '../../splits/task.ts'
+import { allExamples, type Collection, type Example, inGroups } from '../collection.ts'
+import { contentOf, type MediaFile, withRow } from '../media-file.ts'
+import type { Labels, Survey } from './target-kind.ts'
+
+export const colourMark = 2 ** 24
+const mostClasses = 256
+/** Pascal VOC gives this colour to the borders that it does not score. */
+const borderColour = colourMark + 0xe0e0c0
+/** With more values than this, some may be the result of smoothing. */
+const fewValues = 16
+/** JPEG changes a value by less than this distance. */
+const jpegNoise = 32
+
+export const valueName = (value: number): string => (value < colourMark ? String(value) : `#${value.toString(16).slice(1)}`)
+
+/** Red, green and blue. */
+export const channelsOf = (value: number): number[] => [16, 8, 0].map((shift) => (value < colourMark ? value : (value >> shift) & 255))
+
+export function distance(a: number, b: number): number {
+  const other = channelsOf(b)
+  return Math.max(...channelsOf(a).map((level, at) => Math.abs(level - other[at])))
+}
+
+/** The value of each pixel. */
+export async function readMask(file: MediaFile) {
+  const { data, channels, ...facts } = await labelPixels(await contentOf(file), file.path)
+  if (channels === 1) return { ...facts, values: Int32Array.from(data) }
+  const values = new Int32Array(facts.width * facts.height)
+  for (let at = 0, from = 0; at < values.length; at++, from += channels) {
+    const red = data[from]
+    values[at] = red === data[from + 1] && red === data[from + 2] ? red : colourMark + (red << 16) + (data[from + 1] << 8) + data[from + 2]
+  }
+  return { ...facts, values }
+}
+
+/** `inner` counts the pixels whose four neighbours have the same value. */
+type Counts = Map<number, { pixels: number; inner: number }>
+
+function addTo(counts: Counts, value: number, pixels: number, inner: number): void {
+  const known = counts.get(value)
+  if (known) {
+    known.pixels += pixels
+    known.inner += inner
+    // Photos in the place of masks would fill the memory with their colours.
+  } else if (inner > 0 || counts.size < 2 ** 12) counts.set(value, { pixels, inner })
+}
+
+function countRuns(values: Int32Array, width: number, counts: Counts): void {
+  for (let start = 0, end = 0; start < values.length; start = end) {
+    const value = values[start]
+    while (end < values.length && values[end] === value) end++
+    let inner = 0
+    for (let at = Math.max(width, start + 1), last = Math.min(end - 1, values.length - width); at < last; at++)
+      if (values[at - width] === value && values[at + width] === value) inner++
+    addTo(counts, value, end - start, inner)
+  }
+}
+
+export const countMaskValues: ItemTask<undefined, readonly Example[], { counts: Counts; isLossy: boolean }> = {
+  module: import.meta.url,
+  name: 'countMaskValues',
+  start: () => async (examples) => {
+    const found = { counts: new Map() as Counts, isLossy: false }
+    for (const example of examples) {
+      const { values, width, isLossy } = await withRow(example, () => readMask(example.mask!))
+      countRuns(values, width, found.counts)
+      found.isLossy ||= isLossy
+    }
+    return found
+  },
+}
+
+/** @throws {DataError} unless the masks have 2 to 256 classes */
+export async function surveyMasks(collection: Collection, { workers, signal, note }: Survey): Promise<Labels> {
+  const groups = inGroups(allExamples(collection), 32)
+  const countSplit = splitCounter(countMaskValues.name, groups.length)
+  const counts: Counts = new Map()
+  let isLossy = false
+  for await (const found of workers.run(countMaskValues, undefined, groups, { signal })) {
+    for (const [value, { pixels, inner }] of found.counts) addTo(counts, value, pixels, inner)
+    isLossy ||= found.isLossy
+    countSplit()
+  }
+  const all = (isLossy || counts.size > fewValues ? valuesOfAreas(counts, isLossy) : [...counts.keys()]).sort((a, b) => a - b)
+  const ignored = ignoredValue(all)
+  const values = all.filter((value) => value !== ignored)
+  if (values.length < 2 || values.length > mostClasses) {
+    const expected = `areas of 2 to ${mostClasses} grey levels or colours`
+    throw new DataError(
+      faultText(`masks: ${collection.name} has no usable classes`, expected, values.length, 'save PNG files with one value per class'),
+    )
+  }
+  const classes = values.map(valueName)
+  const isBlurred = all.length < counts.size
+  note(`the masks have ${classes.length} classes: ${listed(classes)}`)
+  if (ignored !== undefined) note(`pixels with the value ${valueName(ignored)} count as unlabelled`)
+  if (isBlurred) note('the masks have blurred edges, so each other value counts as the nearest class')
+  return { kind: 'mask', classes, values, ...(ignored !== undefined && { ignored }), ...(isBlurred && { isBlurred }) }
+}
+
+/** Leaves out the values that occur only at edges, and the noise of JPEG around more frequent ones. */
+function valuesOfAreas(counts: Counts, isLossy: boolean): number[] {
+  const values: number[] = []
+  for (const [value, { pixels, inner }] of [...counts].sort(([, a], [, b]) => b.inner - a.inner))
+    if (inner >= pixels / 20 && !(isLossy && values.some((other) => distance(value, other) < jpegNoise))) values.push(value)
+  return values
+}
+
+/** By convention, 255 beside class numbers such as 0, 1 and 2 marks pixels without a label. */
+function ignoredValue(rising: readonly number[]): number | undefined {
+  if (rising.length < 3) return undefined
+  if (rising.includes(borderColour)) return borderColour
+  return rising.at(-1) === 255 && rising.at(-2)! < Math.max(35, 2 * rising.length) ? 255 : undefined
+}

@@ -1,0 +1,97 @@
+import sharp from 'sharp'
+import { describe, expect, it } from 'vitest'
+import { callingThread } from '../../splits/calling-thread.ts'
+import { boxes, trueBoxes } from './boxes.ts'
+import { mask, pixelsOfMask, trueClasses } from './mask.ts'
+import { spokenText, transcript } from './transcript.ts'
+
+const extent = { width: 96, height: 64, orientation: 1 }
+const box = { class: 'b', x: 10, y: 20, width: 30, height: 24 }
+/** The class of each pixel: 1 in the box, and 2 along the right edge. */
+const layout = Int32Array.from({ length: 96 * 64 }, (_, at) => {
+  const [x, y] = [at % 96, Math.floor(at / 96)]
+  return x >= 70 ? 2 : Number(x >= 10 && x < 40 && y >= 20 && y < 44)
+})
+const drawn = (...values: number[][]) =>
+  sharp(Uint8Array.from([...layout].flatMap((kind) => values[kind])), { raw: { width: 96, height: 64, channels: values[0].length as 1 } })
+const exampleOf = async (image: ReturnType<typeof sharp>) => ({ path: 'x', mask: { path: 'mask', content: await image.toBuffer() } })
+
+async function read(image: ReturnType<typeof sharp>, of = extent) {
+  const example = await exampleOf(image)
+  const labels = await mask.survey(
+    { name: 'x', input: 'image', target: 'mask', examples: [example] },
+    { workers: callingThread, note() {} },
+  )
+  return { labels, pixels: await trueClasses(example, labels, of) }
+}
+
+describe('masks', () => {
+  const coloured = () => drawn([0, 0, 0], [0, 128, 0], [128, 0, 0])
+  it.each([
+    ['grey levels', drawn([0], [128], [255]).toColourspace('b-w').png(), '0,128,255'],
+    ['colours', coloured().png(), '0,#008000,#800000'],
+    ['a palette', coloured().png({ palette: true }), '0,#008000,#800000'],
+    ['a transparent background', drawn([9, 9, 9, 0], [1, 1, 1, 255], [2, 2, 2, 255]).png(), '0,1,2'],
+    [
+      '16 bits',
+      sharp(Uint16Array.from(layout), { raw: { ...extent, channels: 1 } })
+        .toColourspace('grey16')
+        .png(),
+      '0,1,2',
+    ],
+  ])('may have %s', async (_, image, classes) => {
+    const { labels, pixels } = await read(image)
+    expect([labels.classes.join(), pixels]).toEqual([classes, layout])
+  })
+
+  it('may be JPEG files, or have unlabelled pixels', async () => {
+    expect((await read(drawn([0], [128], [255]).jpeg())).pixels).toEqual(layout)
+    expect((await read(drawn([0], [1], [255]).png())).pixels).toEqual(layout.map((kind) => (kind === 2 ? -1 : kind)))
+    expect((await read(drawn([0], [255], [255]).png())).labels.classes).toEqual(['0', '255'])
+  })
+
+  it('must have the proportions of their image, and known classes', async () => {
+    await expect(read(coloured().png(), { ...extent, width: 64 })).rejects.toThrow('does not fit its image')
+    const { labels } = await read(coloured().png())
+    await expect(trueClasses(await exampleOf(drawn([0], [7], [7]).png()), labels, extent)).rejects.toThrow('unknown class')
+  })
+
+  it('are predicted at the size of the image', () => {
+    const target = { kind: 'mask', classes: ['0', '1'], output: [2, 1, 2] } as const
+    const found = mask.decode!([Float32Array.of(3, 0, 0, 1)], target, { ...extent, width: 8, height: 1 }).mask!
+    expect([...pixelsOfMask(found)]).toEqual([0, 0, 0, 0, 0, 1, 1, 1])
+  })
+})
+
+it.each([5, 6, 7, 8])('turns the labels of stored pixels as a viewer turns a photo with the orientation %i', async (orientation) => {
+  const upright = { width: 64, height: 96, orientation }
+  const stored = () => drawn([0], [100], [200])
+  const { pixels } = await read(stored().withMetadata({ orientation }).webp({ lossless: true }), upright)
+  expect((await read(stored().png(), upright)).pixels).toEqual(pixels)
+  const [{ x, y, width, height }] = trueBoxes({ path: 'x', boxes: [box], frame: extent }, upright)
+  expect([64 * y + x, 64 * (y + height - 1) + x + width - 1]).toEqual([pixels.indexOf(1), pixels.lastIndexOf(1)])
+})
+
+it('finds boxes again in their grid, without the parts outside the image', () => {
+  const target = { kind: 'boxes', classes: ['b'], output: [5, 8, 12] } as const
+  const given = [box, { ...box, x: 80 }, { ...box, x: 200 }, { ...box, x: 50, width: 0 }]
+  const grid = boxes.encode({ path: 'x', boxes: given }, target, extent) as Float32Array
+  const output = Float32Array.of(...grid.subarray(96, 192).map((heat) => 10 * heat - 5), ...grid.subarray(3 * 96))
+  expect(boxes.decode!([output], target, extent).boxes).toMatchObject([box, { ...box, x: 80, width: 16 }])
+})
+
+it('corrects the spelling only if the training rows repeat their words', async () => {
+  const scores = Float32Array.of(1, 0, 0, 0.5, 0, 1, 0, 0, 0, 0, 1, 0)
+  async function written(...labels: string[]) {
+    const rows = { examples: labels.map((label) => ({ path: 'x', label })), test: [{ path: 'y', label: 'ab' }] }
+    const found = await transcript.survey({ name: 'x', input: 'audio', target: 'text', ...rows }, { workers: callingThread, note() {} })
+    return transcript.decode!([scores], { ...found, output: [3, 4] }, extent).text
+  }
+  expect([await written('cab', 'cab', 'c', 'c'), await written('cab', 'c')]).toEqual(['cab', 'ab'])
+})
+
+it('keeps the part of a transcript that can be heard, and joins repeated letters', () => {
+  expect(spokenText(' “It’s  a well-known Café!” ')).toBe("it's a well known café")
+  const scores = Float32Array.from([1, 1, 0, 1, 2, 2].flatMap((best) => [0, 1, 2].map((at) => Number(at === best))))
+  expect(transcript.decode!([scores, scores], { kind: 'text', classes: ['a', 'b'], output: [6, 3] }, extent)).toEqual({ text: 'aab aab' })
+})

@@ -1,0 +1,43 @@
+import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
+import { type Collection, evenSample } from '../../data/media/collection.ts'
+import { present } from '../../base/present.ts'
+import { ConfigError } from '../../base/errors.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { holdOut } from '../model-selection/hold-out.ts'
+import { parseSplit } from '../model-selection/split-rule.ts'
+
+interface Holding {
+  readonly split?: string | undefined
+  readonly seed?: number | undefined
+  /** The most rows to use. They are evenly spaced, because folders list their classes one after the other. */
+  readonly rows?: number | undefined
+}
+
+/** Holds out files by the rules for tables, unless the collection has its own test rows and `split` is not set. */
+export function holdOutFiles(collection: Collection, { split, seed, rows = Number.POSITIVE_INFINITY }: Holding): Collection {
+  const examples = evenSample(collection.examples, rows)
+  if (collection.test && split === undefined) return { ...collection, examples }
+  const { train, test } = holdOut(standIn({ ...collection, examples }, split), present({ split, seed }))
+  if (!test && split !== undefined)
+    throw new ConfigError(`split: ${split} holds out none of the ${examples.length} rows — expected a share above 0%, and at least 5 rows`)
+  const filesOf = ({ rows: length, features }: Dataset) =>
+    Array.from({ length }, (_, row) => examples[features.values[row * features.shape[1]]])
+  return { ...collection, examples: filesOf(train), ...(test && { test: filesOf(test) }) }
+}
+
+/** A table with the number, the group and the class of each file. */
+function standIn({ name, examples, target }: Collection, split: string | undefined): Dataset {
+  const rule = parseSplit(split)
+  const groups = numbered(examples.map(({ group = '' }) => group))
+  const values = Float64Array.from(groups.codes.flatMap((group, row) => [row, group]))
+  const featureNames = ['', rule.kind === 'by' ? rule.column : 'group']
+  const table = makeDataset({ name, features: { dtype: 'float64', shape: [examples.length, 2], values }, featureNames })
+  if (target !== 'classes') return table
+  const { names: classes, codes } = numbered(examples.map(({ label }) => label!))
+  return changeDataset(table, { classes, target: { dtype: 'int32', shape: [codes.length], values: Int32Array.from(codes) } })
+}
+
+function numbered(texts: readonly string[]): { names: string[]; codes: number[] } {
+  const numbers = new Map(Array.from(new Set(texts), (text, at) => [text, at]))
+  return { names: [...numbers.keys()], codes: texts.map((text) => numbers.get(text)!) }
+}

@@ -1,0 +1,79 @@
+/** Scores a model on files with known labels, for `tutti evaluate` and at the end of a run. */
+import { join } from 'node:path'
+import { replaceFile, writeFailure } from '../../base/files/replace-file.ts'
+import { counted } from '../../base/text/format.ts'
+import { warn } from '../../base/warn.ts'
+import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import type { Collection, Example, TargetName } from '../../data/media/collection.ts'
+import { withRow } from '../../data/media/media-file.ts'
+import { finiteScore } from '../../engine/records/run-score.ts'
+import type { AnswerOptions, FileInputs } from '../../nn/inference/answerer.ts'
+import { predictionsOf } from '../../nn/inference/prediction.ts'
+import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
+import { type AnswerTask, startAnswering } from '../predict/jobs/answer-task.ts'
+import { RowJob } from '../predict/jobs/row-job.ts'
+import { blocksOfFiles } from '../predict/media-blocks.ts'
+import { openNetwork } from '../predict/open-answerer.ts'
+import { type FileScores, type Judged, judges } from './judges.ts'
+
+/** The average precision needs the unlikely boxes, too. */
+export const forScores: AnswerOptions = { minScore: 0.01 }
+
+export const judgeFiles: AnswerTask<{ readonly kind: TargetName }, Judged[]> = {
+  module: import.meta.url,
+  name: 'judgeFiles',
+  start: (input) =>
+    startAnswering(input, async (blocks, _, { answerer }) => {
+      const { target } = (answerer.inputs as FileInputs).media
+      const judged: Judged[] = []
+      for await (const { answers } of blocks)
+        for (const [row, prediction] of predictionsOf(answers).entries()) {
+          const { file, extent } = answers.files![row]
+          judged.push(await withRow(file, async () => judges[input.kind].judge(file, prediction, extent!, target!)))
+        }
+      return judged
+    }),
+}
+
+export interface ScoredFiles extends FileScores {
+  readonly kind: TargetName
+  readonly rows: readonly (Judged & { readonly example: Example })[]
+}
+
+/** @param job - Its options must be {@link forScores} */
+export async function scoreFiles(job: RowJob, { name, target: kind, examples }: Collection): Promise<ScoredFiles> {
+  const judged: Judged[] = []
+  for await (const some of job.answer(judgeFiles, { kind }, [{ path: name, blocks: (context) => blocksOfFiles(examples, context) }]))
+    judged.push(...some)
+  const { target } = (job.opened.answerer.inputs as FileInputs).media
+  const tallies = judged.map(({ tally }) => tally)
+  return { ...judges[kind].sum(tallies, target!), kind, rows: judged.map((each, row) => ({ ...each, example: examples[row] })) }
+}
+
+/** Scores the model of a run on the test files, and writes its report. @returns the fields for the summary of the run */
+export async function scoreRunOnFiles(
+  model: TrainedModel,
+  collection: Collection,
+  options: SpreadOptions,
+  { signal, onEvent }: RunOptions,
+) {
+  const { name, examples, test = [] } = collection
+  onEvent?.({ type: 'scoring', message: 'scoring the test files' })
+  await using opened = await openNetwork(model, {})
+  const spread = test.length < manyFiles ? { workers: 1 } : pickWorkerOptions(options)
+  await using job = new RowJob(opened, { spread, asked: forScores, signal, onGuess: warn })
+  const scored = await scoreFiles(job, { ...collection, examples: test })
+  if (options.out !== undefined) {
+    const { filesPage } = await import('./files-page.ts')
+    const origin = `The model learned from ${counted(examples.length, 'file')}, and was scored on ${counted(test.length, 'other file')}.`
+    const page = await filesPage(opened.answerer, scored, { command: 'run', name, origin })
+    const unwritten = writeFailure(() => replaceFile(join(options.out!, 'report.html'), Buffer.from(page)))
+    if (unwritten) warn(unwritten.message)
+  }
+  const { meaning: _, ...score } = scored.scores[0]
+  return finiteScore({ ...score, on: 'test', rows: test.length })
+}
+
+/** Fewer files are scored before workers could load the model. */
+const manyFiles = 40

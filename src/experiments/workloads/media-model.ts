@@ -1,0 +1,74 @@
+/** Chooses the network for a collection, with the form of its input and its target. */
+import { ConfigError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { longestSide } from '../../data/image-resize.ts'
+import { type Collection, fileNouns } from '../../data/media/collection.ts'
+import { inputKinds } from '../../data/media/inputs/index.ts'
+import type { MediaInput } from '../../data/media/inputs/input-kind.ts'
+import { targetKinds } from '../../data/media/targets/index.ts'
+import type { Labels, MediaTarget } from '../../data/media/targets/target-kind.ts'
+import { formatShape, outputNamed } from '../../nn/graph/graph.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { mediaOf } from '../../nn/media/media-of.ts'
+import { mediaNetwork } from '../../nn/media/networks.ts'
+import { withPixelHead } from '../../nn/media/pixel-head.ts'
+import { inputType, type Model } from '../../nn/model.ts'
+import { ownDefaults } from './own-defaults.ts'
+
+export interface MediaModel {
+  /** Its table says how it reads files. For classes and values, a given model may still need a new head. */
+  readonly network: TrainedModel
+  readonly input: MediaInput
+  readonly target: MediaTarget
+}
+
+/** @throws {ConfigError} if a given model cannot read the files or predict their labels */
+export async function mediaModel(
+  collection: Collection,
+  found: Labels,
+  given: TrainedModel | undefined,
+  side?: number,
+): Promise<MediaModel> {
+  if (side !== undefined && (given || collection.input === 'audio'))
+    throw new ConfigError('run: the image size does not apply — expected images or clips, and a new network (leave it out)')
+  if (side !== undefined && side > longestSide)
+    throw new ConfigError(faultText('run: the image size is too large', `at most ${longestSide}`, side, 'try 512'))
+  const kind = inputKinds[collection.input]
+  const input = given ? inputOf(given, collection) : await kind.choose(collection, side)
+  const known = given?.table.media?.target
+  const isKnown = known?.kind === found.kind && found.classes.every((name) => known.classes.includes(name))
+  const labels = isKnown ? { ...found, ...present({ classes: known.classes, values: known.values }) } : found
+  const isPlain = !targetKinds[labels.kind].decode
+  const start = given ?? new TrainedModel(mediaNetwork(ownDefaults.media.name, input.kind, kind.typeOf(input).shape, labels), {})
+  const needsHead = !isPlain && !isKnown && input.kind === 'image' && (known !== undefined || outputOf(start.model).length === 2)
+  const { model, values } = needsHead ? withPixelHead(start, labels) : start
+  if (!isPlain || outputOf(model).length > 2) requireOutput(model, labels)
+  const target = { ...labels, output: outputOf(model).slice(1).map(Number) }
+  const media = { input, ...present({ column: collection.column, targetColumn: collection.targetColumn }) }
+  const table = isPlain ? { ...start.table, media } : { ...present({ origin: start.origin }), media: { ...media, target } }
+  return { network: new TrainedModel(model, values, table), input, target }
+}
+
+const outputOf = ({ graph }: Model) => outputNamed(graph, 'output').shape
+
+function inputOf({ model, table }: TrainedModel, { input: name, target }: Collection): MediaInput {
+  const kind = inputKinds[name]
+  const types = Object.values(model.inputs).map(inputType)
+  const takesNumbers = types.length === 1 && types[0]!.dtype === 'float32'
+  // A pretrained classifier crops its images, which would move masks and boxes.
+  const known = table.image && targetKinds[target].decode ? undefined : mediaOf(table)
+  const input = known?.input ?? (takesNumbers ? kind.forShape(types[0]!.shape) : undefined)
+  if (input?.kind === name) return input
+  const got = input ? `a model for ${fileNouns[input.kind]}s` : types.map(({ shape }) => formatShape(shape)).join(' and ')
+  const what = `run: ${model.name} cannot read ${fileNouns[name]}s`
+  throw new ConfigError(faultText(what, `one input of ${kind.shapes}`, got, 'leave out the model for a new network'))
+}
+
+function requireOutput(model: Model, labels: Labels): void {
+  const [expected, got] = [targetKinds[labels.kind].outputOf(labels), outputOf(model)]
+  const fits = expected.every((extent, dim) => typeof extent === 'string' || extent === got[dim + 1])
+  if (fits && got[0] === 'batch' && got.length === expected.length + 1) return
+  const what = `run: the output of ${model.name} does not fit the ${labels.kind}`
+  throw new ConfigError(faultText(what, `[batch, ${expected.join(', ')}]`, formatShape(got), 'change its last layer'))
+}

@@ -1,0 +1,83 @@
+/** Predicts recordings, images and clips: decodes each file, runs the network, and interprets its output. */
+import { ConfigError } from '../../base/errors.ts'
+import { kinds, shown } from '../../base/option-checks.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { GrowableArray } from '../../data/growable-array.ts'
+import { fileNouns, inGroups } from '../../data/media/collection.ts'
+import { fileDecoder } from '../../data/media/inputs/index.ts'
+import type { Decoded } from '../../data/media/inputs/input-kind.ts'
+import { type MediaFile, withRow } from '../../data/media/media-file.ts'
+import { targetKinds } from '../../data/media/targets/index.ts'
+import type { Finding, Media } from '../../data/media/targets/target-kind.ts'
+import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
+import { BrokenFiles } from '../../data/readers/image-file.ts'
+import type { AnswerOptions, MediaBlock } from '../inference/answerer.ts'
+import type { AnsweredFile, Answers } from '../inference/prediction.ts'
+
+/** The number of files that are in memory at once. */
+const groupRows = 16
+
+/** The rows of a script: paths, the bytes of files, or objects that have one of these in the column of training. */
+export function filesOfRows(rows: readonly unknown[], { input, column = input.kind }: Media): MediaFile[] {
+  return rows.map((given, row) => {
+    const cell = kinds.object.fits(given) && !ArrayBuffer.isView(given) ? (given as Record<string, unknown>)[column] : given
+    if (typeof cell === 'string') return { path: cell }
+    if (cell instanceof Uint8Array) return { path: `row ${row}`, content: cell }
+    const what = `predict: the ${fileNouns[input.kind]}s cannot be read`
+    throw new ConfigError(faultText(what, 'the name of a file in every row', `${shown(given)} in row ${row}`, 'remove that row'))
+  })
+}
+
+/** The input of the network, with one row for each file. */
+export async function* fileBatches(rows: readonly unknown[], media: Media, batchSize: number): AsyncGenerator<Float32Array> {
+  const decode = fileDecoder(media.input, media.target?.kind === 'text' ? 'whole' : 'loudest')
+  for (const files of inGroups(filesOfRows(rows, media), batchSize)) {
+    const decoded: Decoded[] = []
+    for (const file of files) decoded.push(await decode(file))
+    yield networkInput(decoded.map(({ parts }) => parts[0]!))
+  }
+}
+
+function networkInput(parts: Decoded['parts']): Float32Array {
+  const values = new Float32Array(parts.length * parts[0]!.length)
+  for (const [row, part] of parts.entries()) values.set(part, row * part.length)
+  if (parts[0] instanceof Uint8Array) for (let at = 0; at < values.length; at++) values[at]! *= 1 / 255
+  return values
+}
+
+/** @param compute - Gives the outputs for rows of numbers */
+export async function answerFiles(
+  { files, skipsBroken }: Omit<MediaBlock, 'rows'>,
+  { input, target }: Media,
+  { form, minScore }: AnswerOptions,
+  notes: RowNotes,
+  compute: (rows: Float32Array) => Promise<Float32Array>,
+): Promise<Answers> {
+  const interpret = target && form !== 'raw' ? targetKinds[target.kind].decode : undefined
+  const decode = fileDecoder(input, target?.kind !== 'text' ? 'loudest' : interpret ? 'cut' : 'whole')
+  const broken = new BrokenFiles(fileNouns[input.kind])
+  const [values, findings, answered] = [new GrowableArray('float32'), [] as Finding[], [] as AnsweredFile[]]
+  for (const group of inGroups(files, groupRows)) {
+    const rows: (Decoded & AnsweredFile)[] = []
+    for (const file of group) {
+      const decoding = withRow(file, () => decode(file))
+      const decoded = await (skipsBroken ? broken.skip(file.path, decoding) : decoding)
+      if (decoded) rows.push({ ...decoded, file })
+    }
+    const outputs: Float32Array[] = []
+    const allParts = rows.flatMap(({ parts }) => parts)
+    for (const parts of inGroups(allParts, groupRows)) {
+      const all = await compute(networkInput(parts))
+      const width = all.length / parts.length
+      outputs.push(...parts.map((_, row) => all.subarray(row * width, (row + 1) * width)))
+    }
+    for (const { parts, ...row } of rows) {
+      const own = outputs.splice(0, parts.length)
+      if (interpret) findings.push(interpret(own, target!, row.extent!, minScore))
+      else values.append(own[0]!)
+      answered.push(row)
+    }
+  }
+  if (broken.note !== undefined) notes.say(broken.note)
+  return { rows: answered.length, values: values.toArray(), files: answered, ...(interpret && { findings }) }
+}

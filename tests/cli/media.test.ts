@@ -1,0 +1,156 @@
+/** Recordings, masks, boxes and clips, from the files to every way of using the model. */
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import sharp from 'sharp'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { data, load, loadModel, nn, runWorkload } from '../../dist/index.js'
+import { hasFfmpeg, tones, wav, write, writeClips, writePhotos, writeRecordings } from '../media/made-up.ts'
+import { skipsWithout } from '../skips-without.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { tutti } from './run-command.ts'
+import { serve } from './start-server.ts'
+
+const folder = tempFolder('media')
+const at = (name: string): string => join(folder, name)
+/** A word that starts with @ is a path in the folder. */
+const command = (line: string) => tutti(...line.split(' ').map((word) => (word.startsWith('@') ? at(word.slice(1)) : word)))
+
+async function result(line: string) {
+  const { exitCode, stdout } = await command(`${line} --json`)
+  expect(exitCode, stdout).toBe(0)
+  return JSON.parse(stdout)
+}
+
+async function server(run: string) {
+  const { child, post } = await serve(at(run))
+  onTestFinished(() => void child.kill())
+  return post
+}
+
+describe('spoken words', () => {
+  let run: { score: object }
+  beforeAll(async () => {
+    writeRecordings(at('words'), 40)
+    write(at('new/x.wav'), wav(tones('cad', 44_100), { rate: 44_100, bits: 24, channels: 2 }))
+    write(at('new/y.wav'), wav(tones('ab')).subarray(0, 300))
+    run = await result('run --data @words/list.csv --split by:speaker --steps 60 --out @of-words')
+  })
+
+  it('are learned from the sound, and a broken file of a folder is left out', async () => {
+    expect(run.score).toMatchObject({ name: 'accuracy', value: 1, rows: 8 })
+    const { predictions, notes } = await result('predict @of-words @new')
+    expect(predictions).toMatchObject([{ kept: { file: at('new/x.wav') }, classes: [{ class: 'cad' }] }])
+    expect(notes.join()).toContain('y.wav')
+  })
+
+  it('come from a table with its other columns, from a script, and from folders', async () => {
+    const { predictions } = await result('predict @of-words @words/list.csv --keep sentence')
+    expect(predictions).toHaveLength(40)
+    for (const { kept, classes } of predictions) expect(classes[0].class).toBe(kept.sentence)
+    await using model = loadModel(at('of-words'))
+    const rows = await model.predictRows([at('new/x.wav'), { path: at('new/x.wav') }, wav(tones('db'))] as never)
+    expect(rows.map(({ prediction }) => prediction)).toEqual(['cad', 'cad', 'db'])
+    expect(await result('evaluate @of-words @words --out @scores')).toMatchObject({ rows: 40, accuracy: 1 })
+  })
+
+  it.each(['run --out @bad --data', 'predict @of-words', 'evaluate @of-words --out @bad'])(
+    'name the row of a damaged file: %s',
+    async (start) => {
+      write(at('bad.csv'), 'path,sentence\nnew/x.wav,cad\nnew/y.wav,ab\n')
+      expect((await command(`${start} @bad.csv`)).stderr).toMatch(/bad.csv line 3: .*y.wav: the recording is damaged/)
+    },
+  )
+
+  it('stay texts with --text', slow, async () => {
+    expect(await result('run --data @words/list.csv --text path --steps 1 --out @of-paths')).toMatchObject({ workload: 'mlp-bins/list' })
+  })
+
+  it('are served by their content, and never by their path', slow, async () => {
+    const [post, file] = [await server('of-words'), readFileSync(at('new/x.wav'))]
+    const expected = { predictions: [{ classes: [{ class: 'cad' }] }] }
+    expect(await post(file, '/predict', { 'content-type': 'audio/wav' })).toMatchObject(expected)
+    expect(await post([{ audio: file.toString('base64') }])).toMatchObject(expected)
+    expect(await post([at('new/x.wav')])).toMatchObject({ status: 400 })
+  })
+
+  describe.skipIf(skipsWithout('ffmpeg', hasFfmpeg()))('with ffmpeg', slow, () => {
+    it('may be MP3 with any name, but no playlist', async () => {
+      execFileSync('ffmpeg', ['-v', 'error', '-i', at('new/x.wav'), at('-i;$(x)%d.mp3')])
+      expect((await result('predict @of-words @-i;$(x)%d.mp3')).predictions).toMatchObject([{ classes: [{ class: 'cad' }] }])
+      write(at('list.mp3'), `ffconcat version 1.0\nfile '${at('new/x.wav')}'\n`)
+      expect((await command('predict @of-words @list.mp3')).stderr).toMatch(/cannot be decoded.*whitelist/)
+    })
+
+    it('learns the direction of motion in clips', { timeout: 180_000 }, async () => {
+      writeClips(at('clips'), 12)
+      expect((await result('run --data @clips --image-size 32 --steps 200 --out @of-clips')).score.value).toBeGreaterThanOrEqual(0.8)
+    })
+  })
+})
+
+it('writes transcripts in a script, also of a recording that is longer than all before', { ...slow, timeout: 120_000 }, async () => {
+  const files = await data.readCollection(writeRecordings(at('sentences'), 100, { mostWords: 3 }), { task: 'text' })
+  const { model, summary } = await runWorkload(files, { until: { steps: 200 }, workers: 2 })
+  expect(summary.score).toMatchObject({ name: 'wordErrorRate', value: 0 })
+  const text = 'ab cad db db ab cad cad'
+  expect(await model.predictRows(write(at('long.wav'), wav(tones(text))))).toEqual([{ prediction: text }])
+})
+
+describe('photos', { ...slow, timeout: 120_000 }, () => {
+  beforeAll(() => writePhotos(at('photos'), 50))
+
+  it('get boxes, which are the same from a command, a script and the server', async () => {
+    await result('run --data @photos/annotations.json --steps 200 --workers 2 --out @of-boxes')
+    const { meanAp50, meanAp, report } = await result('evaluate @of-boxes @photos/annotations.json --workers 2 --out @box-scores')
+    expect(meanAp50).toBeGreaterThan(0.95)
+    expect(meanAp).toBeGreaterThan(0.65)
+    expect(readFileSync(report, 'utf8')).toContain('<img alt="Predicted"')
+    await result('predict @of-boxes @photos/images/0.jpg -o @marked/')
+    const [{ boxes, picture }] = JSON.parse(readFileSync(at('marked/predictions.json'), 'utf8'))
+    expect([boxes.length, (await sharp(at(`marked/${picture}`)).metadata()).format]).toEqual([2, 'jpeg'])
+    await using model = loadModel(at('of-boxes'))
+    expect(await model.predictRows(at('photos/images/0.jpg'))).toEqual([{ prediction: null, boxes }])
+    expect((await result('predict @of-boxes @photos/images/0.jpg --min-score 1')).predictions[0].boxes).toEqual([])
+    const inputs = [{ name: 'image', shape: [1], datatype: 'BYTES', data: [readFileSync(at('photos/images/0.jpg'), 'base64')] }]
+    const { outputs } = await (await server('of-boxes'))({ inputs }, '/v2/models/model/infer')
+    expect(JSON.parse(outputs[0].data[0])).toEqual(boxes)
+    expect((await command('predict @of-boxes @photos/images -o @photos/masks/')).stderr).toContain('has other files')
+  })
+
+  it('get masks with the values of training', async () => {
+    expect((await result('run --data @photos --steps 120 --out @of-masks')).score.value).toBeGreaterThan(0.85)
+    await result('predict @of-masks @photos/images/0.jpg -o @masks/')
+    const [found, truth] = await Promise.all(
+      ['masks/0.predicted.png', 'photos/masks/0.png'].map((name) => sharp(at(name)).raw().toBuffer()),
+    )
+    expect(found!.filter((value, place) => value === truth![place]).length / truth!.length).toBeGreaterThan(0.96)
+  })
+
+  it('give the same model after a resume', async () => {
+    const start = 'run --data @photos/masks.csv --schedule constant --workers 2'
+    await result(`${start} --steps 4 --out @whole`)
+    await result(`${start} --steps 2 --out @parts`)
+    await result('run --resume @parts --steps 4')
+    expect(loadModel(at('parts')).values['head.out.weight']).toEqual(loadModel(at('whole')).values['head.out.weight'])
+  })
+
+  it('give a ResNet new layers, and leave a frozen body unchanged', async () => {
+    await result(
+      'run --data @photos/annotations.json --model tests/golden/pretrained/timm-resnet --image-size 64 --freeze body --steps 2 --out @of-resnet',
+    )
+    const [before, after] = [await load('tests/golden/pretrained/timm-resnet', { kind: 'network' }), loadModel(at('of-resnet'))]
+    expect(after.values['conv1.weight']).toEqual(before.values['conv1.weight'])
+    expect(after.table.media?.input).toEqual({ kind: 'image', channels: 3, size: [64, 64] })
+    expect(after.table.media?.target).toMatchObject({ classes: ['red', 'blue'], output: [6, 8, 8] })
+  })
+
+  it("train the user's network, or say what its output lacks", async () => {
+    const network = (outputs: number) => nn.model('mine', { x: [1, 16, 24] }, ({ x }) => nn.conv2d(x, outputs, 1))
+    const files = await data.readCollection(at('photos/masks.csv'))
+    const { model } = await runWorkload(files, { model: network(3), until: { steps: 1 } })
+    expect(await model.predictRows(at('photos/images/0.jpg'))).toMatchObject([{ mask: { width: 96, height: 64 } }])
+    await expect(runWorkload(files, { model: network(2) })).rejects.toThrow('expected [batch, 3, height, width], got [batch, 2, 16, 24]')
+  })
+})
