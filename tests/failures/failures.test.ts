@@ -14,6 +14,7 @@ import { descendantsOf, isLauncher, isWorker, kill, leftOf, type Running } from 
 import { drawTrial, type Failure, type Trial } from './trial.ts'
 import { hasData } from '../has-data.ts'
 import { slowExcept } from '../slow.ts'
+import { tutti } from '../cli/run-command.ts'
 
 const { TRIES = '6', FIRST = '1' } = process.env
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? ['mpi', 'hybrid'] : [])]
@@ -101,4 +102,15 @@ it.each(trials.map((trial) => [trial.title, trial] as const))('%s', { ...slowExc
     if (isExact) expect(score / expected, `${config.metric.name} ${score}, undisturbed ${expected}`).toBeCloseTo(1, 5)
   }
   rmSync(dir, { recursive: true })
+})
+
+it('records the last score after a resume, if the driver was killed just after the last checkpoint', async () => {
+  const out = mkdtempSync(join(tmpdir(), 'tutti-failures-'))
+  await tutti('run', '--system', 'hac-chain', '--rows', '100', '--out', out)
+  const { finalMetric } = readRun(out).summary
+  rmSync(join(out, 'summary.json'))
+  truncateSync(join(out, 'metrics.jsonl'))
+  await tutti('run', '--resume', out)
+  expect(readRun(out).summary.finalMetric! / finalMetric!).toBe(1)
+  rmSync(out, { recursive: true })
 })

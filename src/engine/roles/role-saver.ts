@@ -26,6 +26,7 @@ import { type Note, NoteFile } from './note-file.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { Journal, RoleCode, State, Task } from './role.ts'
 import { type Kept, StateCopy, seizeCopy } from './state-copy.ts'
+import type { MetricRow } from '../records/record.ts'
 
 /** If the journal grows beyond this size, a new checkpoint replaces it. */
 const mostNoteBytes = 2 ** 26
@@ -38,6 +39,8 @@ export interface RunStatus {
   readonly ended?: boolean
   /** The number of steps after the journal has been replayed. */
   readonly steps?: number
+  /** The last score that rank 0 has reported. A driver that was killed may not have recorded it. */
+  readonly evaluation?: Omit<Extract<MetricRow, { kind: 'evaluation' }>, 'kind' | 'time'>
 }
 
 /** Tells the driver that it must not restart the run. */

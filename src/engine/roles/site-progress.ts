@@ -50,7 +50,8 @@ export function siteProgress(
   const isRestart = (checkpoint?.attempt ?? 0) > 0
   const hasEnded = before.ended === true && (isRestart || code.resumesAfterEnd !== true)
   const maxSteps = hasEnded || hasReachedMetric() ? firstStep : Math.max(rank.job.maxSteps, before.steps ?? 0)
-  const status = (ended: boolean): RunStatus => ({ ended, ...(Number.isNaN(metric) ? {} : { metric }) })
+  let { evaluation } = before
+  const status = (ended: boolean): RunStatus => ({ ended, ...(Number.isNaN(metric) ? {} : { metric }), ...(evaluation && { evaluation }) })
   /** Only a restart reads a temporary folder, so it needs the last state only after a stop. */
   const savesEnd = (): boolean => interrupted || checkpoint?.isTemporary !== true
   /** The state of the last step, if the run could have continued after it. `save` also notes the mark of the journal. */
@@ -75,6 +76,10 @@ export function siteProgress(
     return { step, epoch, samples: rows === 0 ? step : epoch * rows, time: clock.trainSeconds }
   }
 
+  const emitScore = ({ time, ...moment }: ReturnType<typeof momentOf>, score: Judged | { split: 'train'; metric: number }): void => {
+    evaluation = Number.isFinite(score.metric) ? { ...moment, split: score.split, metric: score.metric } : undefined
+    rank.emit({ type: 'evaluation', ...moment, time, ...score })
+  }
   const report: Progress['report'] = (step, score, judged, acting) => {
     steps = step
     clock.endStep(step)
@@ -82,7 +87,7 @@ export function siteProgress(
     if (isJudged) metric = judged.metric
     const moment = momentOf(step)
     rank.emit({ type: 'step', ...moment, steps: maxSteps, loss: score, ...(acting && { acting }) })
-    if (judged !== 'later') rank.emit({ type: 'evaluation', ...moment, ...(judged ?? { split: 'train', metric: score }) })
+    if (judged !== 'later') emitScore(moment, judged ?? { split: 'train', metric: score })
   }
   const passStep = (score: number, judged?: Judged | 'later'): void => {
     clock.spendStep()
@@ -139,7 +144,7 @@ export function siteProgress(
       clock.start()
     },
     evaluate(score) {
-      if (rank.rank === 0) rank.emit({ type: 'evaluation', split: 'train', ...momentOf(steps), metric: score })
+      if (rank.rank === 0) emitScore(momentOf(steps), { split: 'train', metric: score })
     },
     *step(score, state, judged): Task<boolean> {
       passStep(score, judged)

@@ -14,6 +14,7 @@ import { assembleRecord, inOrder, type Launched } from './assemble-record.ts'
 import type { JobOptions, JobPlan, JobSpec } from './job-planner.ts'
 import { runConfig } from './run-config.ts'
 import { givenHashOf, preparationVersionOf, requireSameRows } from './same-rows.ts'
+import type { RunStatus } from '../../engine/roles/role-saver.ts'
 
 /** The models that are saved in the run folder, by their file names. */
 export type KeptModels = Readonly<Record<string, { save(path: string): void } | undefined>>
@@ -237,9 +238,12 @@ function withModels(launched: Launched, out: string | undefined, models: KeptMod
 function beforeResume(job: Job, { resume }: JobSpec): Before & Required<Pick<RunRecord & RunSummary, 'metrics' | 'replaced' | 'restarts'>> {
   if (resume === undefined || job.checkpoint?.resume === undefined)
     return { step: 0, seconds: 0, totalSeconds: 0, cpuSeconds: 0, metrics: [], replaced: [], restarts: [] }
-  const { step } = readManifest(job.checkpoint.resume)
+  const { step, state } = readManifest(job.checkpoint.resume)
   const metrics = readMetrics(resume).filter((row) => row.step <= step)
   const seconds = lastTime(metrics)
+  const { evaluation } = state as RunStatus
+  if (evaluation?.step === step && !metrics.some((row) => row.kind === 'evaluation' && row.step === step))
+    metrics.push({ kind: 'evaluation', ...evaluation, time: seconds })
   // A killed driver leaves no summary, so only its training time is known.
   const { totalSeconds = seconds, cpuSeconds = 0, replaced = [], restarts = [] } = readSummary(resume) ?? {}
   return { step, seconds, totalSeconds, cpuSeconds, metrics, replaced, restarts }
