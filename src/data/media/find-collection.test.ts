@@ -60,6 +60,11 @@ describe('folders', () => {
     expect(notes).toContain('left out, here 1')
   })
 
+  it('need a table if all files are together', async () => {
+    await expect(open(folderWith('clips/1.wav clips/2.wav'))).rejects.toThrow('have no labels')
+    expect((await open(folderWith('clips/1.wav', { 'metadata.csv': 'file_name,word\nclips/1.wav,no\n' }))).rows).toEqual(['clips/1.wav no'])
+  })
+
   it('may have a class named train', async () => {
     expect((await open(folderWith('dog/1.wav train/2.wav'))).rows).toEqual(['dog/1.wav dog', 'train/2.wav train'])
     expect((await open(folderWith('train/dog/1.wav train/train/2.wav test/train/3.wav'))).rows).toEqual([
@@ -106,6 +111,7 @@ describe('boxes', () => {
     const folder = folderWith('train/1.jpg val/1.jpg', { 'annotations/instances_val.json': JSON.stringify(content, null, 2) })
     const { examples, notes } = await open(folder, 'annotations/instances_val.json')
     expect(examples).toMatchObject([{ path: join(folder, 'val/1.jpg'), boxes: [cat] }])
+    expect((await open(folder)).examples).toEqual(examples)
     expect(notes).toContain('left out, here 1')
   })
 })

@@ -1,18 +1,16 @@
 /** Recognises the source of a collection. */
 import { statSync } from 'node:fs'
-import { basename, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import { readHead } from '../files/byte-stream.ts'
 import { filesFrom } from '../files/folder-entries.ts'
 import { isFolder } from '../files/part-files.ts'
-import { markedEncoding } from '../files/text-bytes.ts'
 import { type Collection, fileNouns, inputNameOf } from './collection.ts'
 import { forWorkers } from './media-file.ts'
 import { findCocoFolders, looksLikeCoco, readCoco } from './sources/coco.ts'
 import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
 import { findPathTable } from './sources/path-table.ts'
-import { isFile, type ReadSource, type SourceOptions } from './sources/source.ts'
+import { headOf, isFile, type ReadSource, type SourceOptions } from './sources/source.ts'
 import { findYoloFolder, readYoloSettings, yamlFile } from './sources/yolo.ts'
 
 /** The paths in a binary table can only be seen by decoding it, which would delay every large table. */
@@ -46,7 +44,7 @@ export async function openCollection(path: string, options: SourceOptions): Prom
 }
 
 async function findSource(path: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
-  if (isFolder(path)) return findInFolder(resolve(path), options, isRequired)
+  if (isFolder(path)) return await findInFolder(resolve(path), options, isRequired)
   if (inputNameOf(path)) return undefined
   if (yamlFile.test(path)) return () => readYoloSettings(path, options)
   const head = await headOf(path)
@@ -56,23 +54,20 @@ async function findSource(path: string, options: SourceOptions, isRequired: bool
   return isRequired || mayHavePaths ? await findPathTable(path, options, isRequired) : undefined
 }
 
-async function headOf(path: string): Promise<string> {
-  const bytes = await readHead(path, 2 ** 16)
-  return new TextDecoder(markedEncoding(bytes)).decode(bytes)
-}
-
-export const isCoco = async (path: string): Promise<boolean> => isFile(path) && looksLikeCoco(await headOf(path))
-
-function findInFolder(folder: string, options: SourceOptions, isRequired: boolean): ReadSource | undefined {
+async function findInFolder(folder: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
   const files = filesFrom(folder)
     .map((file) => file.slice(folder.length + 1))
     .filter((file) => !file.includes('__MACOSX'))
   const input = options.known?.input ?? mostCommonInput(files)
   if (input === undefined || !files.some((file) => inputNameOf(file) === input)) return undefined
-  if (input !== 'image') return classFolders(folder, files, input, options)
-  const found =
-    options.task === 'classes' ? [] : [findCocoFolders, findYoloFolder, findMaskFolders].map((find) => find(folder, files, options))
-  return found.find(Boolean) ?? (isRequired ? classFolders(folder, files, input, options) : undefined)
+  for (const find of input === 'image' && options.task !== 'classes' ? [findCocoFolders, findYoloFolder, findMaskFolders] : []) {
+    const found = await find(folder, files, options)
+    if (found) return found
+  }
+  if (input === 'image' && !isRequired) return undefined
+  // The folders of Hugging Face have their labels in such a table.
+  const table = files.find((file) => /^metadata\.(csv|jsonl)$/.test(file))
+  return (table && (await findPathTable(join(folder, table), options, false))) || classFolders(folder, files, input, options)
 }
 
 const tableOptions = {

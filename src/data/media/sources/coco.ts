@@ -8,7 +8,8 @@ import { markedEncoding } from '../../files/text-bytes.ts'
 import { mostTextBytes } from '../../files/whole-limit.ts'
 import type { Box } from '../../metrics/box-precision.ts'
 import type { Collection, Example } from '../collection.ts'
-import { inSets, pathRule, type ReadSource, type SetName, setOfFile, type SourceOptions } from './source.ts'
+import { headOf, inSets, isFile, pathRule, type ReadSource, type SetName, setOfFolder, type SourceOptions } from './source.ts'
+import { listed } from '../../../base/text/fault-text.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -19,16 +20,26 @@ export const looksLikeCoco = (head: string): boolean =>
   /"(file_name|bbox|supercategory)"/.test(head) &&
   !/\}[ \r]*\n\s*\{/.test(head)
 
-/** Roboflow writes one file into the folder of each set. */
-export function findCocoFolders(folder: string, files: readonly string[], { note }: SourceOptions): ReadSource | undefined {
-  const lists = files.filter((file) => file.endsWith('.coco.json'))
+export const isCoco = async (path: string): Promise<boolean> => isFile(path) && looksLikeCoco(await headOf(path))
+
+/** Each list has its set in its path, as `train/_annotations.coco.json` and `instances_val2017.json` have. */
+export async function findCocoFolders(folder: string, files: readonly string[], { note }: SourceOptions): Promise<ReadSource | undefined> {
+  const lists: string[] = []
+  const candidates = files.filter((file) => file.endsWith('.json') && !/^(captions|person_keypoints|image_info)_/.test(basename(file)))
+  // Other tools write one file for each image.
+  for (const file of candidates.length <= 20 ? candidates : []) if (await isCoco(join(folder, file))) lists.push(file)
   if (lists.length === 0) return undefined
   return async () => {
     const rows: (readonly [SetName | undefined, Example])[][] = []
     const classes = new Set<string>()
+    note(`the boxes come from ${listed(lists)}`)
     for (const list of lists) {
       const own = await readCoco(join(folder, list), note)
-      rows.push(own.examples.map((example) => [setOfFile(list), example]))
+      const set = list
+        .split(/[\W_]+/)
+        .map(setOfFolder)
+        .find(Boolean)
+      rows.push(own.examples.map((example) => [set, example]))
       for (const name of own.classes!) classes.add(name)
     }
     return { name: basename(folder), input: 'image', target: 'boxes', classes: [...classes], ...inSets(rows.flat(), note) }

@@ -57,13 +57,15 @@ function placeOf(file: string): { set: SetName | undefined; names: string[] } {
 }
 
 /** The class of a file is its first folder that is neither a set nor common to all files. */
-export function classFolders(folder: string, files: readonly string[], input: InputName, { note, task }: SourceOptions): ReadSource {
+export function classFolders(folder: string, files: readonly string[], input: InputName, { note, task, known }: SourceOptions): ReadSource {
   return async () => {
     const own = files.filter((file) => inputNameOf(file) === input)
     const places = own.map(placeOf)
     const paths = places.map(({ names }) => names)
     const inFolders = paths.filter((names) => names.length > 0)
-    if (inFolders.every((names) => setOfFolder(names.at(-1)!) && names.length === 1)) {
+    // A trained model may also be scored on one class.
+    const areTogether = !known && inFolders.every((names) => names.join() === inFolders[0].join())
+    if (areTogether || inFolders.every((names) => names.length === 1 && setOfFolder(names[0]))) {
       const what = `data: the ${fileNouns[input]}s in ${basename(folder)} have no labels`
       throw new ConfigError(faultText(what, 'one subfolder per class', 'none', 'or name a table with their paths and labels'))
     }

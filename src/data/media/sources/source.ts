@@ -4,6 +4,8 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { subfolders } from '../../files/folder-entries.ts'
 import type { CellOptions } from '../../tables/cell-blocks.ts'
 import { type Collection, evenSample, type Example, type InputName, type TargetName } from '../collection.ts'
+import { readHead } from '../../files/byte-stream.ts'
+import { markedEncoding } from '../../files/text-bytes.ts'
 
 export interface SourceOptions extends Pick<CellOptions, 'sheet' | 'headerRow' | 'encoding' | 'delimiter' | 'header'> {
   /** The column of the labels (default: the last one that has no inputs). */
@@ -91,4 +93,10 @@ function foldersNear(folder: string, list: string): string[] {
   const inner = roots.flatMap(below).flatMap((path) => (/^(images|audio|videos)$/i.test(basename(path)) ? [path, ...below(path)] : path))
   const named = inner.filter((path) => list.includes(basename(path)))
   return [...new Set([folder, process.cwd(), dirname(folder), ...named, ...inner.slice(0, 50)])]
+}
+
+/** The start of a file, as text. */
+export async function headOf(path: string): Promise<string> {
+  const bytes = await readHead(path, 2 ** 16)
+  return new TextDecoder(markedEncoding(bytes)).decode(bytes)
 }
