@@ -10,7 +10,7 @@ import type { Table } from './tables.ts'
 
 interface Outcome {
   readonly seconds: number
-  readonly accuracy: number | undefined
+  readonly score?: { readonly name: string; readonly value: number }
 }
 
 /** The baselines of each job, in the order of the jobs. */
@@ -18,7 +18,15 @@ type Baselines = Partial<Record<Job['kind'], readonly Side[]>>
 
 export const threads = '2 cores, unless a row says otherwise'
 
-const titles = { logistic: 'logistic regression', boosting: 'boosting', forest: 'forest', predict: 'predictions into Parquet' }
+const titles = {
+  logistic: 'logistic regression',
+  boosting: 'boosting',
+  forest: 'forest',
+  predict: 'predictions into Parquet',
+  speech: 'transcripts',
+  masks: 'masks',
+  boxes: 'boxes',
+}
 
 const roundsOf = ({ rounds, quick }: BenchContext): number => rounds ?? (quick ? 1 : 3)
 
@@ -58,8 +66,8 @@ function rowOf(job: Job, peer: Side, ours: readonly Outcome[], theirs: readonly 
   const row = { case: titleOf(job), unit: 's', ours: median(times), peerName: peer.name }
   if (!theirs) return { ...row, peer: null, ratio: null, spread: relativeSpread(times), note: peer.missing()! }
   const ratios = theirs.map(({ seconds }, round) => seconds / times[round]!)
-  const scores = [ours, theirs].flatMap(([first]) => first?.accuracy?.toFixed(4) ?? [])
-  const note = scores.length > 0 && { note: `accuracy ${scores.join(' / ')}` }
+  const scores = [ours, theirs].flatMap(([first]) => first?.score?.value.toFixed(4) ?? [])
+  const note = scores.length > 0 && { note: `${ours[0]!.score!.name} ${scores.join(' / ')}` }
   return { ...row, peer: median(theirs.map(({ seconds }) => seconds)), ratio: median(ratios), spread: relativeSpread(ratios), ...note }
 }
 
@@ -71,5 +79,7 @@ export async function runJob(side: Side, job: Job, signal: AbortSignal, watch?: 
   const timer = watch && setInterval(() => watch(running.child.pid!), 100)
   const [{ stdout }] = await Promise.all([running, side.beside && start(side.beside(job))]).finally(() => clearInterval(timer))
   const seconds = (performance.now() - started) / 1000
-  return { seconds, accuracy: job.kind === 'predict' ? undefined : (JSON.parse(stdout) as Outcome).accuracy }
+  if (job.kind === 'predict') return { seconds }
+  const { accuracy, score } = JSON.parse(stdout) as Required<Outcome> & { readonly accuracy?: number }
+  return { seconds, score: accuracy === undefined ? score : { name: 'accuracy', value: accuracy } }
 }

@@ -1,4 +1,4 @@
-/** The command of each tool for a job. A fit prints a JSON object with its accuracy. */
+/** The command of each tool for a job. A fit prints a JSON object with its accuracy, or with another `score`. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import type { Table } from './tables.ts'
 
 export interface Job {
   /** `predict` applies the model that `boosting` has saved. */
-  readonly kind: keyof typeof estimators | 'predict'
+  readonly kind: keyof typeof estimators | keyof typeof collections | 'predict'
   readonly table: Table
   /** The folder of the benchmark. */
   readonly dir: string
@@ -30,6 +30,9 @@ const estimators = {
   forest: ['random-forest', '--set', 'n-estimators=20', '--set', 'max-depth=10'],
 }
 
+/** The file that lists each collection, and its flags. */
+const collections = { speech: ['list.csv', '--task', 'text'], masks: ['masks.csv'], boxes: ['annotations.json'] } as const
+
 const has = (program: string, flag: string): boolean => spawnSync(program, [flag]).status === 0
 const canPin = existsSync('/proc/self/status') && has('taskset', '--version')
 
@@ -51,25 +54,26 @@ function pinned(cores: readonly number[], command: readonly string[]): readonly 
   return ['taskset', '-c', cores.map((at) => allowed[at % allowed.length]).join(), ...command]
 }
 
-function tuttiCommand({ kind, table, dir, out }: Job, cores: readonly number[], fabric = 'threads'): readonly string[] {
-  const suffix = cores.includes(0) ? '' : '-beside'
-  const args =
-    kind === 'predict'
-      ? ['predict', join(out, 'boosting'), table.path, '-o', join(out, `tutti${suffix}.parquet`)]
-      : [
-          'fit',
-          table.path,
-          '--target',
-          table.target,
-          '--estimator',
-          ...estimators[kind],
-          '--no-refit',
-          '--force',
-          '--json',
-          '--out',
-          join(out, kind + suffix),
-        ]
-  return pinned(cores, [process.execPath, join(dir, '../../dist/cli/main.js'), ...args, '--fabric', fabric, '--workers', `${cores.length}`])
+function argumentsOf({ kind, table, out }: Job, suffix: string): readonly string[] {
+  if (kind === 'predict') return ['predict', join(out, 'boosting'), table.path, '-o', join(out, `tutti${suffix}.parquet`)]
+  const saving = ['--force', '--json', '--out', join(out, kind + suffix)]
+  if (kind === 'logistic' || kind === 'boosting' || kind === 'forest')
+    return ['fit', table.path, '--target', table.target, '--estimator', ...estimators[kind], '--no-refit', ...saving]
+  const [list, ...flags] = collections[kind]
+  return ['run', '--data', join(table.path, list), ...flags, '--epochs', `${table.epochs}`, ...saving]
+}
+
+function tuttiCommand(job: Job, cores: readonly number[], fabric = 'threads'): readonly string[] {
+  const args = argumentsOf(job, cores.includes(0) ? '' : '-beside')
+  return pinned(cores, [
+    process.execPath,
+    join(job.dir, '../../dist/cli/main.js'),
+    ...args,
+    '--fabric',
+    fabric,
+    '--workers',
+    `${cores.length}`,
+  ])
 }
 
 const pythonCommand = (script: string, { kind, table, dir, out }: Job): readonly string[] =>
@@ -105,4 +109,10 @@ export const spark: Side = {
   name: 'Spark MLlib',
   missing: () => (has('java', '-version') ? missingOf(['pyspark', 'numpy']) : 'apt-get install default-jre-headless'),
   command: (job) => pythonCommand('with_spark.py', job),
+}
+
+export const pyTorch: Side = {
+  name: 'PyTorch with a DataLoader',
+  missing: () => missingOf(['torch', 'pillow', 'jiwer', 'pycocotools']),
+  command: (job) => pythonCommand('with_pytorch.py', job),
 }

@@ -15,9 +15,11 @@ export interface Table {
   readonly categories: readonly string[]
   readonly dates: readonly string[]
   readonly texts: readonly string[]
+  /** For a folder of recordings or photos: the epochs of its networks. */
+  readonly epochs?: number
 }
 
-const onlyNumbers = { categories: [], dates: [], texts: [] }
+export const onlyNumbers = { categories: [], dates: [], texts: [] }
 
 function cached(name: string, { log }: BenchContext, write: (folder: string) => void): string {
   const folder = join(cacheFolder(), 'bench', 'jobs', name)

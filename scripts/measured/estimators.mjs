@@ -76,7 +76,7 @@ export function autofit() {
 export function jobs() {
   const ofDriver = results.jobs.filter((row) => row.case.includes(' on MPI'))
   const timed = results.jobs.filter((row) => !ofDriver.includes(row))
-  const more = { 'Accuracy, tutti / baseline': (row) => /^accuracy (.*)/.exec(row.note)?.[1] ?? '' }
+  const more = { 'Score, tutti / baseline': (row) => /^\w+ ([\d.]+ \/ .*)/.exec(row.note)?.[1] ?? '' }
   const growth = ofDriver.map((row) => [row.case, ...[row.ours, row.peer].map((value) => `${number(value)} ${row.unit}`)])
   return [
     ...(timed.length > 0 ? [sourceOf(timed).caption, comparison(timed, { more })] : []),
