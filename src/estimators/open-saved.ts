@@ -49,6 +49,7 @@ async function openFile(who: string, path: string, { kind, system, ...options }:
     return { kind: 'stream', model: StreamModel.load(path, system && { system }) }
   }
   if (content === 'estimator') return { kind: 'estimator', model: (await import('./recipe.ts')).modelFromBytes(readSaved(path), path) }
+  if (content === 'ranker') return { kind: 'estimator', model: (await import('./ranking/ranker.ts')).Ranker.read(path) }
   const asOnnx = async (): Promise<Saved> => ({ kind: 'onnx', model: (await import('./onnx-model.ts')).OnnxModel.read(path) })
   if (kind === 'onnx' || isEstimator(path)) return asOnnx()
   try {
@@ -78,7 +79,7 @@ async function hasSeveralValues(network: TrainedModel): Promise<boolean> {
   return networkClasses(network) !== undefined && scoresOf(network.model) === 'scores'
 }
 
-function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' | 'forecaster' {
+function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' | 'forecaster' | 'ranker' {
   const refuse = (what: string, got: string, fix: string, cause?: unknown): DataError =>
     new DataError(faultText(`${who}: ${path} ${what}`, 'a model as ONNX or safetensors', got, fix), { path }, cause)
   let head: Uint8Array = new Uint8Array(0)
@@ -102,6 +103,7 @@ function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator
     throw refuse('is damaged', head.length === 0 ? 'an empty file' : 'an incomplete file', 'copy or save it again', cause)
   }
   if (metadata['estimator'] === 'Forecaster') return 'forecaster'
+  if (metadata['estimator'] === 'Pipeline' && 'within' in metadata) return 'ranker'
   if (metadata['estimator'] !== undefined) return metadata['estimator'] === streamModelKind ? 'stream' : 'estimator'
   const folder = dirname(path)
   const fix = isPretrained(folder) ? `pass ${folder}` : basename(folder) === 'checkpoint' ? `pass ${dirname(folder)}` : 'use its ONNX file'

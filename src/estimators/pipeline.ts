@@ -269,8 +269,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 
   /** A pipeline of steps that are already fitted. @internal */
-  static ofFitted<Last extends AnyEstimator>(steps: readonly [...Preparing[], Last]): Pipeline<Last> {
-    const pipeline = new Pipeline<Last>(steps)
+  static ofFitted<Last extends AnyEstimator>(steps: readonly [...Preparing[], Last], pipeline = new Pipeline<Last>(steps)): Pipeline<Last> {
     pipeline.#fitted = { before: steps.slice(0, -1) as Preparing[], last: steps.at(-1) as Last }
     return pipeline
   }

@@ -8,6 +8,7 @@ import { changeDataset } from '../make-dataset.ts'
 import { largestDenseBytes } from '../sparse.ts'
 import { denseRows, emptyArray, type LazyRows, lazyOf, lazyTensor, requireLoadable, rowLength, type TensorType } from './lazy-tensor.ts'
 import { freeScratchBytes, requireScratch, ScratchFile } from './scratch-file.ts'
+import { readQids } from '../readers/libsvm-queries.ts'
 
 /** Row numbers are int32. */
 export const mostRows = 2 ** 31 - 1
@@ -163,7 +164,9 @@ export function withOrigin(dataset: Dataset, source: DatasetSource): Dataset {
       ? lazyTensor<T>({ ...lazy, recipe: { ...lazy.recipe, origin: { source, known, part } } })
       : tensor
   }
-  return changeDataset(dataset, { features: noted(features, 'features'), target: target && noted(target, 'target') })
+  const changed = changeDataset(dataset, { features: noted(features, 'features'), target: target && noted(target, 'target') })
+  if (readQids.has(features)) readQids.set(changed.features, readQids.get(features)!)
+  return changed
 }
 
 /**

@@ -6,6 +6,7 @@ export { accuracyScore, balancedAccuracyScore, confusionMatrix, type ConfusionOp
 export { adjustedMutualInfoScore, adjustedRandScore, mutualInfoScore, normalizedMutualInfoScore } from './cluster-agreement.ts'
 export type { ClassOptions, Label, Truth } from './labels.ts'
 export { logLoss } from './log-loss.ts'
+export { ndcgScore } from './ndcg.ts'
 export {
   type AverageOptions,
   type ClassScores,

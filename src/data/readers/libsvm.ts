@@ -15,6 +15,8 @@ import { LabelColumn } from './label-column.ts'
 import { Parts, withProgress } from './parts.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 import { textLines } from './text-lines.ts'
+import { NameCodes } from '../rows/queries.ts'
+import { readQids, unusedQids } from './libsvm-queries.ts'
 
 /** Options for reading LIBSVM text. */
 export interface LibsvmOptions extends ReadOptions {
@@ -32,7 +34,7 @@ export interface LibsvmOptions extends ReadOptions {
 
 /**
  * Reads lines of `label index:value index:value …`, with ascending indices. The features `[rows, d]` stay sparse if fewer than a quarter of
- * their values are given. Text after `#` is a comment. Query ids (`qid:3`) are left out, and make the labels regression values.
+ * their values are given. Text after `#` is a comment. Query ids (`qid:3`) are no features, and make the labels regression values.
  */
 export const libsvm: Reader<LibsvmOptions> = {
   id: 'libsvm',
@@ -53,7 +55,7 @@ export const libsvm: Reader<LibsvmOptions> = {
 /** Matches optional comments, a label that is not a date, and `index:value` pairs. */
 function isLibsvm(head: string): boolean {
   const text = head.replace(/^(\s*#.*(\r?\n|$))+/, '')
-  return /^\s*(?!\d+[-/.]\d+[-/.])[^\s:]+([ \t]+qid:\d+)?([ \t]+\d+:[^\s,;:]+)+[ \t]*(#.*)?\r?(\n|$)/.test(text)
+  return /^\s*(?!\d+[-/.]\d+[-/.])[^\s:]+([ \t]+qid:[^\s,;]+)?([ \t]+\d+:[^\s,;:]+)+[ \t]*(#.*)?\r?(\n|$)/.test(text)
 }
 
 async function readLibsvmText(
@@ -84,14 +86,16 @@ async function readLibsvmText(
   if (rows.count === 0) throw noRows({ area: 'libsvm', path, line: 1 }, 'an empty file', 'check the path and skipRows')
   const { target, classes } = rows.label?.finish(rows.hasQueries) ?? {}
   const name = options.name ?? basename(path)
+  const features = rows.features(name)
+  if (rows.hasQueries) readQids.set(features, rows.lacksQuery ?? rows.queries.finish())
   return makeDataset({
     name,
-    features: rows.features(name),
+    features,
     // A range of rows may not reveal the index base, so the source records it.
     source: rows.indexBase === 0 ? { kind: 'file', path, reader: 'libsvm', options: { indexBase: 0 } } : undefined,
     target,
     classes,
-    assumed: rows.hasQueries ? [{ kind: 'rows', text: 'the query ids (qid) were left out' }] : undefined,
+    assumed: rows.hasQueries ? [{ kind: 'rows', text: unusedQids }] : undefined,
     normalize: options.normalize,
   })
 }
@@ -101,6 +105,9 @@ class LibsvmRows {
   readonly label: LabelColumn | undefined
   count = 0
   hasQueries = false
+  readonly queries = new NameCodes()
+  /** The error that a ranking reports for the first line without a query. */
+  lacksQuery: Error | undefined
   /** The current file, for error messages. */
   path = ''
   readonly #base: 0 | 1 | undefined
@@ -136,10 +143,7 @@ class LibsvmRows {
     // Until an index 0 appears, the file may count from 1, so the limit is one higher.
     const most = this.#dims === undefined ? Number.POSITIVE_INFINITY : this.#dims - (this.#base === undefined && !this.#hasZero ? 0 : 1)
     let previous = -1
-    if (entries[0]?.startsWith('qid:')) {
-      entries.shift()
-      this.hasQueries = true
-    }
+    this.#takeQuery(entries, line)
     for (const entry of entries) {
       const colon = entry.indexOf(':')
       const index = Number(entry.slice(0, colon)) - base
@@ -168,6 +172,13 @@ class LibsvmRows {
     if (previous > this.#largest) [this.#largest, this.#largestLine] = [previous, line]
     this.#writer.endRow()
     this.count++
+  }
+
+  #takeQuery(entries: string[], line: number): void {
+    const query = entries[0]?.startsWith('qid:') ? entries.shift()!.slice('qid:'.length) : undefined
+    if (query !== undefined) this.hasQueries = true
+    if (query) this.queries.add(query)
+    else this.lacksQuery ??= this.#fault(line, 'the line has no query', 'qid:ID after the label', 'none', 'add it, or remove the line')
   }
 
   /** Returns sparse features if most values are 0, and dense features otherwise. */

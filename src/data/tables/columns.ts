@@ -8,6 +8,8 @@ export interface Column {
   readonly name: string
   /** Undefined if the column has no values. Mixed columns, lists and objects count as `text`. */
   readonly type: ColumnType | undefined
+  /** Set for the ranks that a model gives to the rows. */
+  readonly isRank?: boolean
   /** The exact type of a column from a typed file, with the types of its children. */
   readonly schema?: readonly SchemaElement[] | undefined
   /** Set for the texts of a model. CSV does not report their protection against formulas, and always quotes a continuation. */

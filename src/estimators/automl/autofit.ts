@@ -8,7 +8,7 @@ import type { Rows } from '../matrix.ts'
 import type { AnyEstimator } from '../table.ts'
 import type { Pipeline, RawRows } from '../pipeline.ts'
 import { type Explanation, type ExplainOptions, explain } from '../explain/explain.ts'
-import { type KnownOptions, kinds, requireOptions, shown } from '../../base/option-checks.ts'
+import { type KnownOptions, kinds, oneOf, requireOptions, shown } from '../../base/option-checks.ts'
 import { warn, warningScope } from '../../base/warn.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { run as runOptions, spreadOptions } from '../../run/options/known-options.ts'
@@ -19,6 +19,7 @@ import type { Found } from './search-models.ts'
 import { autoFolder, withAutoResume } from '../../run/options/auto-resume.ts'
 import { fitStateFile } from '../workflow/fit-state.ts'
 import { StageClock, type StageTime } from '../../base/stage-clock.ts'
+import type { Ranker } from '../ranking/ranker.ts'
 
 export type { AutofitOptions }
 
@@ -56,6 +57,16 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
 /** The result of {@link autofit} for one estimator. `testScores` has the accuracy, or `r2`, `rmse` and `mae`. */
 export type OneEstimatorResult = Pick<AutofitResult, 'model' | 'testScores' | 'warnings' | 'stages' | 'explain'>
 
+/** The options of a search or of one estimator, for another task than predicting the target. */
+type TaskOptions<Task> = Omit<AutofitOptions, 'weight' | 'positive'> & { readonly task: Task; readonly estimator?: string }
+
+/** The result for such a task. Only a search has a leaderboard. */
+type TaskResult<Model, Kept extends keyof AutofitResult = never> = { readonly model: Model } & Pick<
+  AutofitResult,
+  'testScores' | 'warnings' | 'stages' | Kept
+> &
+  Partial<Pick<AutofitResult, 'leaderboard' | 'metric'>>
+
 const known: KnownOptions = {
   ...spreadOptions,
   ...runOptions,
@@ -78,6 +89,14 @@ const known: KnownOptions = {
 
 /** Finds the best model to continue time series. It compares models on rolling windows, and scores the chosen one on later windows. */
 export function autofit(table: Dataset, options: ForecastOptions): Promise<ForecastResult>
+/**
+ * Learns to order the rows of each query by the target, and scores the order of held-out queries.
+ * @param options - `within` is the column of the queries (default: `qid` of a LIBSVM file)
+ */
+export function autofit(
+  table: Dataset,
+  options: TaskOptions<'ranking'> & { readonly within?: string },
+): Promise<TaskResult<Ranker, 'explain'>>
 /** Fits one estimator with the preprocessing that it needs, scores it on held-out rows, and fits it again on all rows. */
 export function autofit(table: Dataset, options: OneEstimatorOptions): Promise<OneEstimatorResult>
 /**
@@ -95,7 +114,7 @@ export function autofit(table: Dataset, options?: AutofitOptions): Promise<Autof
 export async function autofit(
   table: Dataset,
   options: WorkflowOptions | ForecastOptions = {},
-): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
+): Promise<TaskResult<object> | ForecastResult> {
   using _warnings = warningScope()
   if (!isDataset(table))
     throw new ConfigError(
@@ -118,7 +137,7 @@ async function fitTable(
     if (file?.error) warn(file.error.message)
     return result
   }
-  requireOptions('autofit', options, known)
+  requireOptions('autofit', options, { ...known, task: oneOf('ranking', 'links'), within: kinds.text })
   if (options.embedColumns && options.embed === undefined)
     throw new ConfigError('autofit: embedColumns has no encoder — expected embed, too (name one, such as hf:OWNER/MODEL)')
   const ofSearch = searchOptions.find((name) => options[name] !== undefined)
@@ -140,7 +159,7 @@ async function fitTable(
   clock.enter('score')
   const testScores = await testScoresOf(fit)
   const result: OneEstimatorResult = {
-    model: model as Pipeline<BestEstimator>,
+    model: fit.complete as Pipeline<BestEstimator>,
     warnings,
     stages: clock.times(),
     ...(testScores && { testScores }),
@@ -157,7 +176,8 @@ function asksForForecast(options: object): options is ForecastOptions {
 }
 
 /** Unlike the result of a search, one estimator may have no probabilities, which most metrics need. */
-async function testScoresOf({ parts: { test, weights }, scored, scores, search }: Fitted): Promise<AutofitResult['testScores']> {
+async function testScoresOf({ parts: { test, weights }, scored, scores, order, search }: Fitted): Promise<AutofitResult['testScores']> {
+  if (order) return (await import('../trust/order-scores.ts')).scoresById(order)
   if (!test || !scores) return undefined
   return search || scores.task === 'values'
     ? scoresOn(scored, test, scores, search?.positive, weights?.forFit.test)

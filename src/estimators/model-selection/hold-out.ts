@@ -1,4 +1,4 @@
-import type { Dataset } from '../../data/dataset.ts'
+import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
@@ -72,7 +72,11 @@ export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
   const rows = data.rows - (rule.kind !== 'by' && hasUnlabelled(data) ? classCounts(data).unlabelled : 0)
   const isWhole = rule.share === 0 || rows < fewestRows
   const testRows = Math.min(rows - 1, Math.max(1, Math.round(rule.share * rows)))
-  if (rule.kind === 'by') return { rule, ...holdOutGroups(data, rule.column, isWhole ? 0 : testRows, seed) }
+  if (rule.kind === 'by') {
+    const column = placeOf(data, rule.column, 'split')
+    const groups = columnOf(data.features, column)
+    return { rule, ...holdOutGroups(withoutColumn(data, column), groups, rule.column, isWhole ? 0 : testRows, seed) }
+  }
   if (rule.kind === 'last') {
     const all = setFoldRule(changeDataset(data, {}), 'time')
     const parts = isWhole ? { train: all } : partsOf(all, lastRows(data, testRows))
@@ -107,13 +111,18 @@ function partsOf(data: Dataset, chosen: CountedFilter): { readonly train: Datase
   return { train: changeDataset(partOf('rest'), { test }), test }
 }
 
-function holdOutGroups(data: Dataset, name: string, testRows: number, seed: number): Omit<HeldOut, 'rule'> {
-  const column = placeOf(data, name, 'split')
-  const tensor = columnOf(data.features, column)
+/** @param data - Gets a fold rule, so it must not be the user's own object @param tensor - The group of each row */
+export function holdOutGroups(
+  data: Dataset,
+  tensor: Tensor<'float64'>,
+  name: string,
+  testRows: number,
+  seed: number,
+): Omit<HeldOut, 'rule'> {
   const range = { start: 0, end: data.rows }
   // All missing values form one group.
   const readGroups = (): Float64Array => copiedRows(tensor, range).values.map((group) => (Number.isNaN(group) ? Infinity : group))
-  const all = setFoldRule(withoutColumn(data, column), Object.assign(readGroups, { tensor }))
+  const all = setFoldRule(data, Object.assign(readGroups, { tensor }))
   const chosen = testRows > 0 && groupRows(all, tensor, testRows, seed)
   if (chosen === undefined)
     throw new ConfigError(faultText(`split: column ${name} has only one value`, 'at least 2 groups', 1, 'name another column'))
@@ -128,8 +137,9 @@ function holdOutGroups(data: Dataset, name: string, testRows: number, seed: numb
 }
 
 /** Finds a feature column by its name. In a file without a header, the name is its number in the file, from 0. */
-export function placeOf(data: Dataset, name: string, option: 'split' | 'weight'): number {
-  const [kind, content, given] = option === 'split' ? ['by', 'groups', `by:${name}`] : ['the option', 'weights', name]
+export function placeOf(data: Dataset, name: string, option: 'split' | 'weight' | 'within'): number {
+  const [kind, given] = option === 'split' ? ['by', `by:${name}`] : ['the option', name]
+  const content = { split: 'groups', weight: 'weights', within: 'queries' }[option]
   const width = widthOf(data)
   if (data.features.shape.length !== 2 || width < 2)
     throw new ConfigError(

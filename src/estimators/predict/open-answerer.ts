@@ -6,11 +6,15 @@ import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { policyAnswerer } from '../../run/agents/policy-answerer.ts'
 import type { Forecaster } from '../forecast/forecaster.ts'
 import { openForecaster, openSaved, type Saved } from '../open-saved.ts'
+import type { Ranker } from '../ranking/ranker.ts'
 
 type Loaded = Saved | { readonly kind: 'forecaster'; readonly model: Forecaster }
 
 /** An open model with its answerer. A pretrained model has no `file`. */
 export type Opened = Loaded & AsyncDisposable & { readonly answerer: Answerer; readonly file?: string }
+
+/** Undefined for other models. `instanceof` would load all estimators, even for a network. */
+export const rankerOf = ({ model }: Opened): Ranker | undefined => ('withRanks' in model ? (model as Ranker) : undefined)
 
 export interface AnswererOptions {
   /** For a model that classifies or embeds texts: the number of tokens that it reads. */

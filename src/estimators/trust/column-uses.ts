@@ -15,7 +15,12 @@ export interface ColumnUse {
 }
 
 /** Lists the columns of a table. @param source - The table before it was split @param model - Fitted on `parts.train` */
-export function columnUses({ source, assumed = [] }: Dataset, { train, rule, weights }: HeldOut, model: Pipeline): ColumnUse[] {
+export function columnUses(
+  { source, assumed = [] }: Dataset,
+  { train, rule, weights }: HeldOut,
+  model: Pipeline,
+  groups = 'the groups of --split',
+): ColumnUse[] {
   const [table, nameOf, [first]] = [tableOf(train), namesInFile(train), model.steps_]
   const used = first instanceof Transformer ? new Set(first.fitted.parts.flatMap((part) => part.columns)) : undefined
   const dropped = (column: unknown, reason: string): ColumnUse => ({ column: String(column), use: 'dropped', reason })
@@ -29,7 +34,7 @@ export function columnUses({ source, assumed = [] }: Dataset, { train, rule, wei
     ...features,
     ...[source?.options['ignore'] ?? []].flat().map((column) => dropped(column, 'it is listed in --ignore')),
     ...assumed.filter(({ kind }) => kind === 'index').map(({ column }) => dropped(`column ${column}`, 'it only numbers the rows')),
-    ...(rule.kind === 'by' ? [dropped(rule.column, 'it has the groups of --split')] : []),
+    ...(rule.kind === 'by' ? [dropped(rule.column, `it has ${groups}`)] : []),
     ...(weights ? [dropped(weights.column, 'it has the weights of --weight')] : []),
   ]
 }

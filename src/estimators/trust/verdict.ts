@@ -37,6 +37,24 @@ export const untested = (text: string): Verdict => ({ code: 'untested', headline
 /** The number of independent observations behind a score: `205 rows` or `32 persons`. */
 export const sizeText = ({ rows, persons }: Scores): string => (persons === undefined ? counted(rows, 'row') : counted(persons, 'person'))
 
+const doubtText = (warnings: readonly Warning[]): string =>
+  warnings.some(({ code }) => doubts.includes(code)) ? ' The score may be too good: see the warnings.' : ''
+
+/** This is about the 97.5 % quantile of Student's distribution. */
+const clearLead = (size: number): number => 1.96 + 3 / size
+
+/** Like {@link verdictOf}, for any score of `size` independent observations. */
+export function verdictByLead(
+  { text, own, baseline }: ReturnType<typeof comparison>,
+  { lead, size, unit }: Readonly<{ lead: number; size: number; unit: string }>,
+  warnings: readonly Warning[],
+): Verdict {
+  if (size < fewestRows) return untested(`${text} A score on fewer than ${fewestRows} ${unit} says little.`)
+  const verdict = (code: Verdict['code'], more = ''): Verdict => ({ code, headline: headlines[code], text: text + more })
+  if (lead > clearLead(size)) return verdict(own > (1 - slightGain) * baseline ? 'slightly-better' : 'better', doubtText(warnings))
+  return verdict(lead < -clearLead(size) ? 'worse' : 'no-better')
+}
+
 /** Compares a model with the baseline, on rows that it has not seen. */
 export function verdictOf(scores: Scores, sample: PredictedSample, warnings: readonly Warning[]): Verdict {
   const { lead, noise } = scores
@@ -44,10 +62,9 @@ export function verdictOf(scores: Scores, sample: PredictedSample, warnings: rea
   const { text, own, baseline } = comparison(scores)
   if (size < fewestRows) return untested(`${text} A score on ${sizeText(scores)} says little.`)
   if (baseline === 0 && !noise) return untested(`${text} All scored rows have the same target.`)
-  const doubt = warnings.some(({ code }) => doubts.includes(code)) ? ' The score may be too good: see the warnings.' : ''
+  const doubt = doubtText(warnings)
   const verdict = (code: Verdict['code'], more: string): Verdict => ({ code, headline: headlines[code], text: text + more })
-  // This is about the 97.5 % quantile of Student's distribution.
-  const clear = 1.96 + 3 / size
+  const clear = clearLead(size)
   if (noise && (Math.abs(lead) <= clear || noise.deviation > mostNoise))
     return untested(`${text} They are too uncertain for a verdict. For a clearer score, raise epsilon, or hold out more rows.`)
   const isSlight = own > (1 - slightGain) * baseline

@@ -80,7 +80,7 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
   const choice = { ...found, plan, embedded }
   const scored = await fitChosen(choice, parts.train, parts.weights?.forFit.train, how, listener)
   const seconds = (performance.now() - searched) / 1000
-  folder?.file.save(scored)
+  folder?.file.save(workflow.complete(scored))
   const [{ id }, ...others] = chosen.members
   return {
     id: others.length === 0 ? id : 'ensemble',
@@ -135,7 +135,7 @@ const instant = 0.5
  * @returns the path, if a model was saved
  */
 async function saveEarlyModel(
-  { parts, folder }: Workflow,
+  { parts, folder, complete }: Workflow,
   how: AutofitOptions,
   plan: SearchPlan,
   embedded?: Embedded,
@@ -161,7 +161,7 @@ async function saveEarlyModel(
     const model = await fitChosen({ chosen, encoder, plan, embedded }, sample, weights && evenWeights(weights.forFit.train, rows), {
       workers: 1,
     })
-    model.save(folder.file.path)
+    complete(model).save(folder.file.path)
     return folder.file.path
   } catch (error) {
     // The search reports an estimator that fails, and a folder that cannot be written.

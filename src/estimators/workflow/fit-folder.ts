@@ -21,9 +21,10 @@ import { recordedScore } from '../trust/held-out-scores.ts'
 import { describeRows } from './describe-rows.ts'
 import { type FitState, fitStateFile, hasCheckpoint, isLegacyFit, readFitState } from './fit-state.ts'
 import { FittedFile } from './fitted-file.ts'
-import type { Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
+import type { CompleteModel, Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import type { StageTime } from '../../base/stage-clock.ts'
 import { withTimes } from '../trust/report/times.ts'
+import { recordedOrder } from '../trust/order-scores.ts'
 
 /** The files of a finished workflow. A path is undefined if its file could not be written. */
 export interface FitFiles {
@@ -116,7 +117,7 @@ export class FitFolder {
   }
 
   /** Saves the model of one estimator, so that a resumed workflow does not fit it again. */
-  saveFit(model: Pipeline, seconds: number): void {
+  saveFit(model: CompleteModel, seconds: number): void {
     if (!this.#hasBegun) this.begin()
     this.file.save(model)
     if (this.file.path === join(this.#dir, modelFile)) new RunFolder(this.#dir).removeReplaced([modelFile])
@@ -134,7 +135,7 @@ export class FitFolder {
   }
 
   /** Writes the pictures and the report of the model that was scored. */
-  async describe(fit: Omit<Fitted, 'model' | 'modelRows' | 'files' | 'stages'>): Promise<void> {
+  async describe(fit: Omit<Fitted, 'model' | 'complete' | 'modelRows' | 'files' | 'stages'>): Promise<void> {
     const nameOf = namesInFile(fit.parts.all)
     const importances = fit.importances.map(({ column, importance }) => ({ column: nameOf(column), importance }))
     const pictures = [
@@ -151,10 +152,11 @@ export class FitFolder {
   }
 
   /** Writes the files of the final model. Unless the second fit has failed, it removes those that are only needed to resume. */
-  finish({ model, scored, modelRows, parts, encoder, search, scores, failure }: Omit<Fitted, 'files' | 'stages'>): FitFiles {
+  finish({ model, scored, modelRows, parts, encoder, search, scores, order, failure }: Omit<Fitted, 'files' | 'stages'>): FitFiles {
     // The rest of the record describes the fit that was scored.
     this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }), ...this.#command() }))
-    if (scores) this.#tryTo(() => new RunFolder(this.#dir).addScore(recordedScore(scores)))
+    const score = order ? recordedOrder(order) : scores && recordedScore(scores)
+    if (score) this.#tryTo(() => new RunFolder(this.#dir).addScore(score))
     describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
     if (search) this.#files.onnx = this.#saveOnnx(model)
     // The checkpoint of a search holds the predictions of every trial.
@@ -212,8 +214,8 @@ export class FitFolder {
 
   /** The options that decide which model is fitted. */
   #script(): string {
-    const { estimator, set, split, test, seed, embed, embedColumns, weight } = this.#options
-    return JSON.stringify({ estimator, set, split, test, seed, embed, embedColumns, weight })
+    const { estimator, set, split, test, seed, embed, embedColumns, weight, task, within } = this.#options
+    return JSON.stringify({ estimator, set, split, test, seed, embed, embedColumns, weight, task, within })
   }
 
   #saveOnnx(model: Pipeline): string | undefined {

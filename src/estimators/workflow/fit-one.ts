@@ -28,7 +28,7 @@ interface OneFit {
 
 /** Fits one estimator on the training rows, with the preprocessing that it needs, or resumes that fit. */
 export async function fitOne(
-  { parts, refits, folder, listener, early, clock }: Workflow,
+  { parts, refits, folder, listener, early, clock, complete }: Workflow,
   { id, estimator, embedded, openAll }: OneFit,
   { set: _, ...others }: AutofitOptions,
 ): Promise<Candidate> {
@@ -49,7 +49,7 @@ export async function fitOne(
       )
     })
     seconds = (performance.now() - started) / 1000
-    folder?.saveFit(pipeline, seconds)
+    folder?.saveFit(complete(pipeline), seconds)
   }
   // Only a fit on rows that are not in memory takes long enough to need checkpoints of its own.
   const isLarge = lazyOf(all.features) !== undefined
@@ -60,7 +60,7 @@ export async function fitOne(
       ...(isLarge && folder?.refitRecord()),
     })
   let refit = () => fitAll(how)
-  if (earlier) folder!.saveFit(pipeline.load(earlier.path), seconds)
+  if (earlier) folder!.saveFit(complete(pipeline.load(earlier.path)), seconds)
   else if (refits && !isLarge) refit = await early.run(how, fit, fitAll)
   else await fit(how)
   return { id, name: pipeline.estimator_.constructor.name, scored: pipeline, seconds, refit }

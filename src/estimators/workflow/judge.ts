@@ -147,7 +147,7 @@ async function effortWithin(seconds: number, model: Pipeline, rows: Dataset, tra
 }
 
 /** Orders the columns by their relation to the target. If the model has its own importances, the two orders alternate. */
-function likelyColumns({ estimator_: last }: Pipeline, train: Dataset): number[] {
+export function likelyColumns({ estimator_: last }: Pipeline, train: Dataset): number[] {
   const sample = evenSample(rowsAtHand(train), Math.max(fewest.rows, Math.floor(screenedValues / widthOf(train))))
   const { columns, read } = tableOf(sample)
   const bestFirst = (scores: number[]): number[] => [...scores.keys()].sort((a, b) => scores[b] - scores[a])

@@ -7,6 +7,7 @@ import { FitFolder } from './fit-folder.ts'
 import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { StageClock } from '../../base/stage-clock.ts'
 import { fabricOf } from '../../fabric/host-choice.ts'
+import type { Pipeline } from '../pipeline.ts'
 
 /** The work of one kind of fit, such as a table or time series. */
 interface Stages<Candidate, Judged, Model> {
@@ -48,7 +49,7 @@ export async function inStages<Candidate, Judged, Model extends { save(path: str
  * @throws The reason of an aborted `signal`, and the errors of the first fit
  */
 export async function runStages(place: RowPlace, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
-  const { estimator, split, test, weight, embed, embedColumns, refit = true, flags: _, out, resume, ...others } = options
+  const { estimator, split, test, weight, embed, embedColumns, refit = true, task: __, within, flags: _, out, resume, ...others } = options
   const { table, task } = place
   // The driver of such a table runs much code, but each part only briefly.
   using _tuned = usesMpi(fabricOf(options)) && workersOfRows(table) ? compileOnlyHotCode() : undefined
@@ -58,13 +59,16 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, options, listener)
   const parts = place.divide(folder?.isLegacy === true)
   await using early = new EarlyRefit()
+  const complete = (pipeline: Pipeline, part: 'train' | 'all' = 'train') => place.complete?.(pipeline, part) ?? pipeline
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
-  const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener, early, clock }
+  const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener, early, clock, complete }
 
   const how: AutofitOptions = { ...others, ...folder?.record, ...(folder && { onEvent: (event) => folder.passOn(event) }) }
-  function fitAgain(candidate: Candidate) {
+  async function fitAgain(candidate: Candidate) {
     clock.enter('second fit')
-    return candidate.refit()
+    const pipeline = await candidate.refit()
+    const whole = complete(pipeline, 'all')
+    return { pipeline, whole, save: (path: string) => whole.save(path) }
   }
   const stages = {
     rows: { train: parts.train.rows, all: parts.all.rows },
@@ -82,7 +86,13 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   clock.enter('summarise')
   // After a failure, the model that was scored stays in the file.
   const { judged, model, failure } = await inStages(stages, listener, options.signal)
-  const fitted = { ...judged, model: model ?? judged.scored, modelRows: (model ? parts.all : parts.train).rows, failure }
+  const fitted = {
+    ...judged,
+    model: model?.pipeline ?? judged.scored,
+    complete: model?.whole ?? complete(judged.scored),
+    modelRows: (model ? parts.all : parts.train).rows,
+    failure,
+  }
   clock.enter('report')
   const files = folder?.finish(fitted)
   const times = clock.times()

@@ -1,81 +1,26 @@
-import { givenWorkers, memoryOf } from '../../run/launch/spread.ts'
-import { atMostWorkers } from '../at-most-workers.ts'
-import { largeModelNote } from '../automl/search-budget.ts'
-import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { embedAhead, embeddedOf } from '../../data/preprocessing/embedding/embed-ahead.ts'
-import { Encoder } from '../../data/preprocessing/embedding/encoder.ts'
-import { holdOut } from '../model-selection/hold-out.ts'
-import { withWeights } from '../model-selection/row-weights.ts'
-import { chooseEstimator } from './choose-estimator.ts'
-import { fitBest } from './fit-best.ts'
-import { fitOne } from './fit-one.ts'
-import { judge } from './judge.ts'
-import { runStages } from './run-stages.ts'
-import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
-import type { Fitted, RowPlace, Workflow, WorkflowListener, WorkflowOptions } from './workflow.ts'
-import { shareOutPasses } from '../../run/prepare/use-workers.ts'
-import { withHostWorkers } from '../automl/search-models.ts'
-import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 import { checkHostsOf } from '../../run/launch/check-hosts-of.ts'
+import { hasOnlyHosts } from '../../fabric/host-choice.ts'
+import { shareOutPasses } from '../../run/prepare/use-workers.ts'
+import { runStages } from './run-stages.ts'
+import { rowsHere } from './rows-here.ts'
+import { requireTaskOptions } from './task-options.ts'
+import type { Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
 
 /**
  * The workflow of `autofit` and `tutti fit`, for rows that this process can read. It searches for a model, or fits one estimator.
  * @throws The reason of an aborted `signal`, and the errors of the search or the first fit
  */
 export async function runWorkflow(table: Dataset, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
-  const place = rowsHere(table, options)
+  const place = await placeFor(table, options)
   if (hasOnlyHosts(options)) await checkHostsOf(options, options.signal)
   // The table may have been generated, or read without options for workers.
   using _passes = shareOutPasses(table, { ...options, workers: options.workers ?? 'auto' })
   return await runStages(place, options, listener)
 }
 
-function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
-  const { estimator: id, split, test, weight, seed } = options
-  const workers = givenWorkers(options)
-  const one = id === undefined ? undefined : { id, ...chooseEstimator(id, table, options.set, seed) }
-  const task = one?.task ?? (table.classes ? 'classes' : 'values')
-  if (task === 'nothing' && split !== undefined)
-    throw new ConfigError(`split: ${id} predicts no target, so no rows are held out (leave out the option)`)
-  return {
-    table,
-    task,
-    divide(isLegacy) {
-      const heldOut = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
-      return isLegacy || task === 'nothing' ? heldOut : withSerialNumbers(heldOut)
-    },
-    async fit(workflow, given) {
-      const { embedded, encoder } = await settleColumns(workflow, options)
-      if (!one) return { ...(await fitBest(workflow, withHostWorkers(given, table), embedded)), encoder: encoder?.facts.origin }
-      const how = { ...given, workers: given.workers ?? 'auto' }
-      const warning = largeModelNote(one.id, workflow.parts.all, memoryOf(how))
-      if (warning) workflow.listener.onNote(warning)
-      return { ...(await fitOne(workflow, { ...one, embedded }, how)), encoder: encoder?.facts.origin }
-    },
-    judge(workflow, candidate) {
-      // Each thread would need its own copy of an encoder, and the memory plan does not count copies of the model.
-      const isAlone = !one || options.embed !== undefined || options.reproducible || options.memory !== undefined
-      return judge(workflow, candidate, table, isAlone ? {} : atMostWorkers(workers ?? Infinity, { workers: 'auto' }))
-    },
-  }
-}
-
-/** Tells the listener how the columns are used, and embeds those of free text. */
-async function settleColumns({ parts, refits, folder, listener, clock }: Workflow, options: WorkflowOptions) {
-  const { embed, embedColumns, signal } = options
-  const isLegacy = folder?.isLegacy === true
-  const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
-  const embedded = chosen && { ...chosen, isLegacy }
-  const serials = noteSerialNumbers(refits ? parts.all : parts.train, (text) => listener.onNote(text))
-  listener.onColumns?.(parts.all, [...serials, ...(embedded?.columns ?? [])])
-  const encoder = embedded && Encoder.of(embedded.model, { isLegacy })
-  if (encoder) {
-    clock.enter('embed')
-    await listener.onStage?.({ name: 'embed' })
-    const threads = givenWorkers(options)
-    await embedAhead(encoder, parts.all, embedded.columns, { threads, signal, onProgress: (work) => listener.onWork?.(work) })
-    clock.enter('summarise')
-  }
-  return { embedded, encoder }
+async function placeFor(table: Dataset, options: WorkflowOptions): Promise<RowPlace> {
+  requireTaskOptions(options)
+  if (options.task === 'ranking') return (await import('../ranking/ranking-place.ts')).rankingPlace(table, options)
+  return rowsHere(table, options)
 }

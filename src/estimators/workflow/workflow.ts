@@ -27,6 +27,10 @@ export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'see
 export interface WorkflowOptions extends AutofitOptions {
   /** The id of the one estimator to fit (default: a search chooses the model). */
   readonly estimator?: string | undefined
+  /** Orders the rows of each query, or finds new links in a graph (default: the model predicts the target). */
+  readonly task?: 'ranking' | 'links' | undefined
+  /** For a ranking: the column with the query of each row (default: `qid` of a LIBSVM file). */
+  readonly within?: string | undefined
   /** The flags of the command, which `tutti fit --resume` needs. */
   readonly flags?: object
 }
@@ -64,6 +68,13 @@ export interface RowPlace {
   divide(isLegacy: boolean): HeldOut
   fit(workflow: Workflow, how: AutofitOptions): Promise<Candidate>
   judge(workflow: Workflow, candidate: Candidate): Promise<Judgement>
+  /** Makes the user's model from a pipeline that was fitted on `part` (default: the pipeline itself). */
+  complete?(pipeline: Pipeline, part: 'train' | 'all'): CompleteModel
+}
+
+/** The model that the user gets. `Pipeline.load` must find the pipeline in its file, so that a fit can resume. */
+export interface CompleteModel {
+  save(path: string): void
 }
 
 /** The values that all stages of one workflow share. */
@@ -75,6 +86,8 @@ export interface Workflow {
   readonly folder: FitFolder | undefined
   readonly listener: WorkflowListener
   readonly early: EarlyRefit
+  /** Makes the model to save from a pipeline of the training rows. */
+  readonly complete: (pipeline: Pipeline) => CompleteModel
   readonly clock: StageClock
 }
 
@@ -99,6 +112,8 @@ export interface Candidate {
 export interface Fitted extends Omit<Candidate, 'refit'>, Judgement, Pick<Workflow, 'parts' | 'task'> {
   /** The model for new rows. It is `scored` if there was no second fit, or if that failed. */
   readonly model: Pipeline
+  /** The form of `model` that is saved. */
+  readonly complete: CompleteModel
   /** The number of rows that `model` was fitted on. */
   readonly modelRows: number
   readonly stages: readonly StageTime[]

@@ -96,7 +96,7 @@ export async function judgeFile(
   return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers: await driversOf(model, rows, importances, verdict) }
 }
 
-function trainingFileWarnings(source: string, file: string, { rows }: Scores): Warning[] {
+export function trainingFileWarnings(source: string, file: string, { rows }: Pick<Scores, 'rows'>): Warning[] {
   const trained = readProfile(source)?.table
   if (trained?.name !== basename(file) || trained.rows !== rows) return []
   const message = `${trained.name} has the name and the number of rows of the training file. If the model has seen these rows, the score is too good.`

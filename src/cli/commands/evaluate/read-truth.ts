@@ -64,7 +64,7 @@ export async function readTruth(
   const { name, kept } = columns
   const given = await rulesFor(file, columns, model, flags)
   const { target: _, ...reading } = flags
-  const others = model.inputs.kind !== 'texts' && kept && { target: 'none', keep: kept.keep }
+  const others = model.inputs.kind !== 'texts' && kept && { target: 'none', keep: [...kept.keep, ...(flags.keep ?? [])] }
   const bare = (await openSources([file], job.opened, { ...reading, ...others }, job.context))[0]!
   const sides = () => (kept ? sideBlocks(kept.plan, {}) : ownTargets(file))
   const listedSplits = kept && bare.splits?.map((split) => ({ ...split, sidePlan: kept.plan }))

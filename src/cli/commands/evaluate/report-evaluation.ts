@@ -7,22 +7,26 @@ import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
 import { type Findings, findingsPage, type Frame } from '../../../estimators/trust/report/findings.ts'
 import { withTimes } from '../../../estimators/trust/report/times.ts'
 import type { Output } from '../../terminal/output.ts'
-import { scoreSection, siteScoreText, verdictText } from '../fit/fit-report.ts'
+import { orderSection, scoreSection, siteScoreText, verdictText } from '../fit/fit-report.ts'
 import { stagesText, type StageTime } from '../../../base/stage-clock.ts'
+import type { OrderScores } from '../../../estimators/trust/order-scores.ts'
 
 /** Writes the report of `tutti evaluate`, and prints the result. @param more - Further keys of the JSON document */
 export function reportEvaluation(
-  findings: Findings & { readonly scores: Scores },
+  findings: Findings & ({ readonly scores: Scores } | { readonly order: OrderScores }),
   frame: Omit<Frame, 'command'>,
   { report, ...more }: { readonly report: string; readonly stages?: readonly StageTime[]; readonly [key: string]: unknown },
   output: Output,
 ): void {
-  const { scores, sample, ...others } = findings
+  const { scores, order, sample, ...others } = findings
+  const { task, rows } = order ?? scores!
   const page = findingsPage(findings, { ...frame, command: 'evaluate' })
   replaceFile(report, new TextEncoder().encode(more.stages ? withTimes(page, more.stages) : page))
-  const { text, facts } = scoreSection(scores, output.json, sample?.weights !== undefined && !sample.areCounts)
+  const { text, facts } = order
+    ? orderSection(order)
+    : scoreSection(scores!, output.json, sample?.weights !== undefined && !sample.areCounts)
   const time = more.stages ? `time      ${stagesText(more.stages)}\n` : ''
-  output.result({ ...more, task: scores.task, rows: scores.rows, ...facts, ...others, report }, () =>
+  output.result({ ...more, task, rows, ...facts, ...others, report }, () =>
     [shownText(frame.origin), text, siteScoreText(findings), verdictText(findings), `${time}report    ${report}`]
       .filter(Boolean)
       .join('\n\n'),

@@ -15,7 +15,7 @@ import type { EvaluateFlags } from './evaluate.ts'
 import { judgeFile, scoreFile } from './judge-file.ts'
 import { readTruth } from './read-truth.ts'
 import { reportEvaluation, reportPath } from './report-evaluation.ts'
-import { openAnswerer, openNetwork } from '../../../estimators/predict/open-answerer.ts'
+import { openAnswerer, openNetwork, rankerOf } from '../../../estimators/predict/open-answerer.ts'
 import { StageClock } from '../../../base/stage-clock.ts'
 import { showJob } from '../predict/show-job.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
@@ -37,6 +37,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   if (forTexts) throw new ConfigError(`evaluate: --${forTexts} applies only to a model that writes text (leave the flag out)`)
   if (opened.kind === 'forecaster')
     return await (await import('../forecast/use-forecaster.ts')).evaluateForecast(opened.model, file, report, command, output)
+  if (rankerOf(opened)) return await (await import('./evaluate-order.ts')).evaluateOrder(opened, { from, file, report }, flags, context)
   const model = opened.answerer
   if (opened.kind === 'network' && (await (await import('./evaluate-targets.ts')).evaluateTargets(opened.model, file, command, context)))
     return

@@ -18,7 +18,7 @@ import { workloadOptions } from '../../options/workload-options.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import { formatTable, wrapText } from '../../terminal/table.ts'
 import { loadForFit } from '../fit/fit-data.ts'
-import { asksForSearch, type FitFlags, shared } from '../fit/fit-flags.ts'
+import { asksForSearch, type FitFlags, shared, workflowTask } from '../fit/fit-flags.ts'
 import { optionsOf } from '../fit/run-fit.ts'
 import { loadAgain } from '../run/run.ts'
 import { recallSettings } from '../run/saved-settings.ts'
@@ -81,6 +81,7 @@ async function openOwners(dir: string, { flags, output, signal }: Asked) {
   const fit = readConfig(dir)?.options?.['fit'] as { flags: FitFlags; fingerprint: string } | undefined
   if (fit ? asksForSearch(fit.flags) : !existsSync(join(dir, settingsFile)))
     refuse(`--by worker cannot repeat the training of ${dir} — expected a folder of tutti run, or of tutti fit with one --estimator`)
+  if (fit && workflowTask(fit.flags)) refuse(`--by worker does not apply to the task ${fit.flags.task} — expected classes or values`)
   const record = readRun(dir)
   const settings = fit ? (settingsOf(fit.flags, shared) as RunSettings) : recallSettings(dir)
   const { workers, seed, options: recorded } = record.config

@@ -15,12 +15,15 @@ import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.
 import { requireRoom } from '../../../estimators/workflow/fit-one.ts'
 import { isLegacyFit } from '../../../estimators/workflow/fit-state.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
-import { checkEarly, type RoomCheck, noteAssumptions, readFeatures } from '../../files/load-data.ts'
+import { checkEarly, type RoomCheck, type FileSettings, noteAssumptions, pathOfTable, readFeatures } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 import type { FitFlags } from './fit-flags.ts'
 import { choosesOnHosts } from '../../../fabric/host-choice.ts'
+import { changeDataset } from '../../../data/make-dataset.ts'
+import { findReader } from '../../../data/readers/find-reader.ts'
+import { unusedQids } from '../../../data/readers/libsvm-queries.ts'
 
 /** The options of estimators that can list columns, in the spellings of `--set`. */
 const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attributes|init)$/i
@@ -29,7 +32,7 @@ const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attribute
 export async function loadForFit(
   { data: from, isUntyped = true }: FitFlags,
   settings: RunSettings,
-  { resume, ...options }: WorkflowOptions,
+  { resume, task, within, ...options }: WorkflowOptions,
   output: Output,
 ): Promise<Dataset> {
   const { estimator: id } = options
@@ -41,7 +44,7 @@ export async function loadForFit(
   const needsIds = Object.values(classes).some(({ prototype }: { prototype: object }) => 'needsIds' in prototype)
   // Without `--embed-columns`, the texts themselves decide which columns are embedded.
   const needsAllTexts = needsIds || (options.embed !== undefined && !options.embedColumns)
-  const usedColumns = needsAllTexts ? undefined : [options.weight ?? [], options.embedColumns ?? []].flat()
+  const usedColumns = needsAllTexts ? undefined : [options.weight ?? [], within ?? [], options.embedColumns ?? []].flat()
   // Without a target to predict, all columns are features unless `--target` is given.
   const data =
     listed ??
@@ -50,6 +53,7 @@ export async function loadForFit(
       {
         ...('nothing' in classes && { target: 'none' }),
         ...settings,
+        ...(task === 'ranking' && (await rankingSettings(from, settings, within, output))),
         unlabelled,
         fixesColumns,
         isUntyped,
@@ -62,12 +66,20 @@ export async function loadForFit(
     ))
   const embedded = embeddedOf(data, options.embed, options.embedColumns, '--embed-columns')
   if (!listed) {
-    await noteAssumptions(data, settings.task, output)
+    await noteAssumptions(task === 'ranking' ? withoutQidNote(data) : data, settings.task, output)
     if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
   }
   if (embedded) await loadEncoder(data, { ...embedded, isLegacy: isLegacyFit(resume) }, output)
   return data
 }
+
+/** The grades are values, and the queries keep their exact texts. */
+async function rankingSettings(from: string, settings: RunSettings, within: string | undefined, output: Output): Promise<FileSettings> {
+  const reader = await findReader(await pathOfTable(from, settings, output))
+  return { task: 'values', keys: within !== undefined && 'keys' in reader.options ? [within] : undefined }
+}
+
+const withoutQidNote = (data: Dataset): Dataset => changeDataset(data, { assumed: data.assumed?.filter(({ text }) => text !== unusedQids) })
 
 /** Undefined unless `from` is the id of a built-in dataset. */
 async function loadListed(from: string, settings: RunSettings, output: Output, check: RoomCheck): Promise<Dataset | undefined> {

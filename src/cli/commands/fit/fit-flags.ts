@@ -5,6 +5,8 @@ import { resolve } from 'node:path'
 import { remoteKind } from '../../../data/remote/remote-source.ts'
 import { readingOptions, runOptions, sharedFlags, tableOf } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
+import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
+import { parseOneOf } from '../../terminal/parse.ts'
 
 /** The parsed flags of `tutti fit`. */
 export interface FitFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unknown>> {
@@ -15,6 +17,8 @@ export interface FitFlags extends FolderFlags, GroupFlags, Readonly<Record<strin
   readonly metric?: string
   readonly positive?: string
   readonly ensemble?: boolean
+  readonly task?: string
+  readonly within?: string
   readonly weight?: string
   readonly embed?: string
   readonly embedColumns?: readonly string[]
@@ -40,9 +44,20 @@ export function asksForSearch({ estimator, minutes, trials, metric, ensemble }: 
 /** The seed, and the options for workers and fabric. */
 export const ofRun = runOptions.filter(({ name, group }) => name === 'seed' || group === 'Workers and fabric:')
 
+const taskOfFit = {
+  value: 'kind',
+  doc: 'classes or values; ranking orders the rows of each query; links finds new edges of a graph (default: values if the target has many different numbers)',
+  parse: parseOneOf(['classes', 'values', 'ranking', 'links']),
+}
+
+/** The task of the workflow. The other values of `--task` only say how the target is read. */
+export const workflowTask = ({ task }: FitFlags): WorkflowOptions['task'] => (task === 'ranking' || task === 'links' ? task : undefined)
+
 /** Options that `tutti run` has, too. */
 export const shared = [
-  ...tableOf('What to run:', sharedFlags.rows).filter(({ name }) => ['target', 'task', 'split', 'rows'].includes(name)),
+  ...tableOf('What to run:', { ...sharedFlags.rows, task: taskOfFit }).filter(({ name }) =>
+    ['target', 'task', 'split', 'rows'].includes(name),
+  ),
   ...readingOptions,
   ...ofRun,
 ]

@@ -9,13 +9,14 @@ import { requireOfferedEstimator } from '../../../sites/shared/offered.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { FitDisplay } from './fit-display.ts'
-import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
+import { asksForSearch, type FitFlags, portable, shared, workflowTask } from './fit-flags.ts'
 import { chooseFolder, optionsOf, reportFit, withResumeHint } from './run-fit.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 
 /** Runs `tutti fit --group` and `tutti group demo`. */
 export async function fitAtSites(flags: FitFlags, context: CommandContext, start?: (signal: AbortSignal) => Promise<Demo>): Promise<void> {
   const { output } = context
+  if (workflowTask(flags)) throw new ConfigError(`--task: sites cannot learn this task — expected classes or values, got ${flags.task}`)
   if (asksForSearch(flags))
     throw new ConfigError('--group: sites fit one estimator — expected one --estimator, such as hist-gradient-boosting')
   const settings = settingsOf(flags, shared) as RunSettings

@@ -20,6 +20,7 @@ import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
+import { type OrderScores, scoreDigits, scoresById } from '../../../estimators/trust/order-scores.ts'
 
 /** A part of the result, as text and as keys of the JSON document. */
 export interface Section {
@@ -28,10 +29,10 @@ export interface Section {
 }
 
 /** Prints the result of `tutti fit`. */
-export function printFit(fit: Fitted, dir: string, output: Output): void {
-  const { task, parts, seconds, search, importances, warnings, encoder, modelRows, verdict, drivers, columns, siteScores } = fit
+export function printFit(fit: Fitted, dir: string, output: Output, task: string = fit.task): void {
+  const { parts, seconds, search, importances, warnings, encoder, modelRows, verdict, drivers, columns, siteScores } = fit
   const { model, onnx, leaderboard, pictures, report: page } = fit.files!
-  const { text, facts } = fit.scores ? scoreSection(fit.scores, output.json, fit.parts.weights !== undefined) : clusterSection(fit)
+  const { text, facts } = resultSection(fit, output.json)
   const privacy = readSummary(dir)?.privacy
   const isScored = fit.model === fit.scored
   // Sites may have left out rows.
@@ -68,6 +69,26 @@ export function printFit(fit: Fitted, dir: string, output: Output): void {
   )
 }
 
+function resultSection(fit: Fitted, isJson: boolean): Section {
+  if (fit.order) return orderSection(fit.order)
+  if (fit.scores) return scoreSection(fit.scores, isJson, fit.parts.weights !== undefined)
+  return clusterSection(fit)
+}
+
+/** The scores of a ranking or of new links. */
+export function orderSection(order: OrderScores): Section {
+  const { metrics, method, unit, size, interval } = order
+  const table = formatTable(metrics, [
+    { title: 'metric', value: ({ name }) => name },
+    { title: 'model', value: ({ value }) => scoreDigits(value), align: 'right' },
+    { title: order.baseline, value: ({ baseline }) => scoreDigits(baseline), align: 'right' },
+  ])
+  return {
+    text: `${table}\n\n${wrapText(method)}`,
+    facts: { ...scoresById(order), interval, baseline: scoresById(order, 'baseline'), [unit]: size, method },
+  }
+}
+
 /** The verdict, and the columns that drive the target. */
 export function verdictText({ verdict, drivers = [] }: Findings): string | undefined {
   const lines = drivers.map(({ column, effect }) => `\n  ${shownText(effect ? `${column}: ${effect}` : column)}`).join('')
@@ -82,13 +103,13 @@ export function siteScoreText({ scores, siteScores = [] }: Findings): string | u
   return `${wrapText(caption)}\n\n${formatTable(lines, columns)}`
 }
 
-function heading({ name, parts: { rule, train, test, all, weights }, seconds, scores }: Fitted): string {
+function heading({ name, parts: { rule, train, test, all, weights }, seconds, scores, order }: Fitted): string {
   const sites = ownersOf(train)?.sites.length
   const labelled = sites ? train.rows : labelledRows(train).rows
   const some = labelled < train.rows ? ` (${formatCount(labelled)} with a label)` : ''
   const weighted = weights ? `, weighted by ${shownText(weights.column)}` : ''
   const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows ${sites ? `at ${sites} sites` : `of ${all.name}`}${some} in ${formatSeconds(seconds)}${weighted}`
-  if (!scores) return head
+  if (!scores && !order) return head
   if (!test) return `${head}\n\nOn the training rows, because no rows were held out:`
   const groups = rule.kind === 'by' ? `, from other groups of ${rule.column}` : ''
   return `${head}\n\nOn ${rule.kind === 'last' ? 'the last ' : ''}${formatCount(test.rows)} ${test.rows === 1 ? 'row that was' : 'rows that were'} held out${groups}:`
@@ -158,7 +179,7 @@ const shownColumns = 10
 const barLength = 30
 
 /** Formats the most important columns, with a bar for each. */
-function importanceText({ importances, task, parts }: Fitted): string {
+function importanceText({ importances, task, parts, order }: Fitted): string {
   const shown = importances.slice(0, shownColumns).filter(({ importance }) => importance >= 5e-5)
   const [most] = shown
   if (most === undefined)
@@ -170,6 +191,6 @@ function importanceText({ importances, task, parts }: Fitted): string {
     const bar = '█'.repeat(Math.max(1, Math.round((barLength * importance) / most.importance)))
     return `${padText(names[at]!, width)}  ${importance.toFixed(4)}  ${bar}`
   })
-  const score = task === 'classes' ? 'the accuracy' : 'R²'
+  const score = order?.metrics[0]?.name ?? (task === 'classes' ? 'the accuracy' : 'R²')
   return [`Most important columns (${score} drops by this much if the column is shuffled):`, ...lines].join('\n')
 }

@@ -29,6 +29,7 @@ Examples:
   tutti fit --estimator random-forest --data customers.csv --target stays --split by:region
   tutti fit --data reviews.csv --target label --embed hf:sentence-transformers/all-MiniLM-L6-v2
   tutti fit --data daily-sales.csv --target units --time day --horizon 14 --by shop
+  tutti fit hits.csv --target grade --task ranking --within query
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti fit --group clinics --data patients --target stroke --estimator hist-gradient-boosting
@@ -72,6 +73,7 @@ export const addFit: AddCommand = (program, context) => {
       numberIn({ min: 0, max: 0.9 }),
       0.2,
     )
+    .option('--within <column>', 'for --task ranking: column with the query of each row (default: qid of a LIBSVM file)')
     .option('--weight <column>', 'column with the weight of each row in the fits and the scores; it is not a feature')
     .addOption(pathOption('input', '--embed <model>', 'turn free text into features with a pretrained encoder: hf:NAME or a folder'))
     .option('--embed-columns <a,b>', 'columns for --embed (default: all columns of free text)', (text) =>
@@ -121,6 +123,8 @@ export const addFit: AddCommand = (program, context) => {
       if (isAtSites) return await fitGroup(flagsOf(given, command), command, context)
       refuseEpsilon(given)
       const flags = flagsOf(given, command)
+      if (flags.within !== undefined && flags.task !== 'ranking')
+        throw new ConfigError('--within: it names the queries of a ranking (add --task ranking, or leave it out)')
       if (seriesFlags.some((name) => name in flags)) return (await import('../forecast/fit-series.ts')).fitSeries(flags, command, context)
       if (flags.positive !== undefined && !['f1', 'averagePrecision'].includes(camelCase(flags.metric ?? '')))
         throw new ConfigError('--positive: the metric does not score one class — expected --metric f1 or --metric average-precision')

@@ -23,12 +23,13 @@ import { camelCase } from '../../terminal/parse.ts'
 import { present } from '../../../base/present.ts'
 import { loadForFit } from './fit-data.ts'
 import { FitDisplay } from './fit-display.ts'
-import { asksForSearch, type FitFlags, portable, shared } from './fit-flags.ts'
+import { asksForSearch, type FitFlags, portable, shared, workflowTask } from './fit-flags.ts'
 import { printFit } from './fit-report.ts'
 import { isPretrained } from '../../../engine/records/find-model.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { withHostWorkers } from '../../../estimators/automl/search-models.ts'
 import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
+import { requireTaskOptions } from '../../../estimators/workflow/task-options.ts'
 
 /** Runs `tutti fit`: reads the data, runs the workflow of the library, and prints its result. */
 export async function runFit(flags: FitFlags, context: CommandContext): Promise<void> {
@@ -36,6 +37,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   using stop = context.interrupts()
   const settings = settingsOf(flags, shared) as RunSettings
   const options = await optionsOf(flags, settings)
+  requireTaskOptions(options)
   const { estimator } = options
   const dir = chooseFolder(flags, estimator ?? 'best', output)
   await checkHostsOf(options, stop.signal)
@@ -64,11 +66,11 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
 
 /** Prints the result, and writes the file of `--save`. @throws if a model could not be saved, or if the second fit has failed */
 export function reportFit(fit: Fitted, flags: FitFlags, dir: string, output: Output): void {
-  printFit(fit, dir, output)
+  printFit(fit, dir, output, workflowTask(flags))
   // This comes last, because some estimators cannot be saved as ONNX, and the scores should be printed anyway.
   const [file, copy] = [fit.files!.model, flags.save === undefined ? undefined : new FittedFile(flags.save)]
   if (copy) {
-    copy.save(fit.model)
+    copy.save(fit.complete)
     output.print(`saved     ${copy.path}`)
   }
   FittedFile.requireSaved(copy ? [file, copy] : [file])
@@ -93,7 +95,8 @@ export async function showFinishedFit({ out: dir = '', save }: FitFlags, output:
 export async function optionsOf(flags: FitFlags, settings: RunSettings): Promise<WorkflowOptions> {
   const { split, test, weight, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
   const set = Object.fromEntries(flags.set ?? [])
-  const common = { ...spreadOf(settings), ...present({ seed: settings.seed }), split, test, weight, refit, embed, embedColumns, set }
+  const given = present({ seed: settings.seed, task: workflowTask(flags), within: flags.within })
+  const common = { ...spreadOf(settings), ...given, split, test, weight, refit, embed, embedColumns, set }
   const estimators = flags.estimator?.split(',').map((each) => each.trim())
   for (const id of estimators ?? []) estimatorClasses(id)
   if (asksForSearch(flags))

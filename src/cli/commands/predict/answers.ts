@@ -12,7 +12,7 @@ interface LikelyClass {
  * The prediction for one row: the most likely classes with their probabilities, the output values, or generated text. `kept` has the
  * columns of `--keep`, and `probabilityOf` is for `--probability-of`.
  */
-export type Answer = { readonly kept?: KeptRow; readonly probabilityOf?: number } & (
+export type Answer = { readonly kept?: KeptRow; readonly probabilityOf?: number; readonly rank?: number } & (
   | { readonly classes: readonly LikelyClass[] }
   | ({ readonly values: readonly number[] } & Pick<Prediction, 'labels' | 'probabilities'>)
   | { readonly text: string }
@@ -30,6 +30,7 @@ export function answersOf(table: readonly FilledColumn[], kept: readonly FilledC
 function answerAt(table: readonly FilledColumn[], row: number): Answer {
   const { predicted } = table[0]!.column
   if (predicted === 'continuation') return { text: cellAt(table[0]!.cells, row) as string }
+  if (table[1]?.column.isRank) return { ...answerAt(table.slice(0, 1), row), rank: cellAt(table[1].cells, row) as number }
   if (!predicted) return { values: table.map(({ cells }) => cellAt(cells, row) as number) }
   if (predicted === 'labels') {
     const names = table.slice(1).map(({ column }) => column.name.replace(/^(predicted_)?probability_/, ''))

@@ -4,7 +4,7 @@ import { present } from '../../../base/present.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
 import { layoutFlags } from '../../../estimators/predict/file-reading.ts'
-import { type Opened, openAnswerer, openNetwork } from '../../../estimators/predict/open-answerer.ts'
+import { type Opened, openAnswerer, openNetwork, rankerOf } from '../../../estimators/predict/open-answerer.ts'
 import type { AnswerOptions } from '../../../nn/inference/answerer.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { reworded } from '../../terminal/failure.ts'
@@ -78,6 +78,7 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
   if (!classes && isPretrainedNetwork(opened)) refuse(['top'], 'a classifier', 'a model without classes')
   if (!classes && opened.kind === 'network' && opened.model.table.policy) refuse(['top'], 'discrete actions', 'continuous ones')
   if (opened.kind === 'network' && opened.model.table.labels) refuse(['top'], 'one class for each row', 'several labels')
+  if (rankerOf(opened)) refuse(['top', 'values'], 'a classifier', 'a ranking')
   const { top } = flags
   if (givesOnlyBest && top > 1)
     throw new ConfigError(`predict: the model of a stream gives only its best class — expected --top 1, got ${top}`)

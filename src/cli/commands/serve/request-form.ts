@@ -31,6 +31,15 @@ export function requestForm(inputs: Inputs): RequestForm {
   }
 }
 
+/** Adds the column of a ranking's queries. Rows without names cannot have it, so each request is then one query. */
+export function withQuery(form: RequestForm, inputs: Inputs, within: string | undefined): RequestForm {
+  if (within === undefined || inputs.kind !== 'columns' || !inputs.like.isNamed) return form
+  return {
+    inputs: [{ name: within, isText: true, width: 1 }, ...form.inputs],
+    example: form.example.map((row) => ({ [within]: 'a query', ...(row as object) })),
+  }
+}
+
 function exampleCell({ words, date }: ColumnInfo): string | number {
   if (date) return date === 'time' ? '12:00' : '2026-01-31'
   return words ? (words[0] ?? '') : 0

@@ -8,11 +8,11 @@ import { conversationRow, parseBody, rowsIn, requireFewRows } from './request-ro
 import type { ServeFlags } from './serve.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { answerOptionsOf, openWithFlags, withFlags } from '../predict/model-flags.ts'
-import type { Opened } from '../../../estimators/predict/open-answerer.ts'
+import { type Opened, rankerOf } from '../../../estimators/predict/open-answerer.ts'
 import { type Answerer, notesFor } from '../../../nn/inference/answerer.ts'
 import { answerList } from '../../../estimators/predict/answer-list.ts'
 import { answersOf } from '../predict/answers.ts'
-import { requestForm } from './request-form.ts'
+import { requestForm, withQuery } from './request-form.ts'
 import { answerTable } from '../../../estimators/predict/answer-table.ts'
 import { isConversation } from '../../../data/conversation.ts'
 
@@ -20,7 +20,7 @@ import { isConversation } from '../../../data/conversation.ts'
 export async function runServe(from: string, flags: ServeFlags, { output, interrupts }: CommandContext): Promise<void> {
   await using opened = await openWithFlags(from, flags, output).catch((error: unknown) => Promise.reject(withFlags(error)))
   const model = opened.answerer
-  const form = requestForm(model.inputs)
+  const form = withQuery(requestForm(model.inputs), model.inputs, rankerOf(opened)?.within)
   const answer = answering(opened, flags)
   // This compiles the model before the server is ready. The model may reject made-up values, and its outputs are then unknown.
   const sample = await answer(form.example).catch((error: unknown) =>
@@ -63,7 +63,8 @@ function answering(opened: Opened, flags: ServeFlags): AnswerRows {
         answersOf(answerTable(answers, opened, { top: flags.top, probabilityOf: flags.probabilityOf, keepsDigits: true })))
         predictions.push(each)
     })
-    return { predictions, notes: notes.lines() }
+    const ranked = rankerOf(opened)?.withRanks(rows, predictions as { values: [number] }[], ({ values }) => values[0])
+    return { predictions: ranked ?? predictions, notes: notes.lines() }
   }
 }
 

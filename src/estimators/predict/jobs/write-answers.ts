@@ -16,6 +16,8 @@ import { type Encoded, encodeAnswers } from './encode-task.ts'
 import { type Keeping, withCopiedCells, withKeptTexts } from './input-columns.ts'
 import type { RowJob } from './row-job.ts'
 import { openSources, type Source } from './sources.ts'
+import { rankedAnswers, skippingQueries } from '../../ranking/rank-files.ts'
+import { rankerOf } from '../open-answerer.ts'
 
 export interface Writing extends Keeping, AnswerShape {
   /** Texts to predict instead of files. */
@@ -55,16 +57,14 @@ export async function* encodedAnswers(job: RowJob, files: readonly string[], how
   const keepsFolders = keep !== undefined && (await folderKeysOf(files, keep)).some((key) => keep.includes(key))
   const copies = answerer.inputs.kind !== 'images' && (keepAll || keepsFolders || (keep !== undefined && hasTypes))
   const outputs = kind === 'network' ? elementsPerSample(outputNamed(model.model.graph, 'output').shape) : 2 * top
-  const bare = await openSources(files, job.opened, how, job.context, outputs)
+  const ranker = rankerOf(job.opened)
+  const bare = await openSources(files, job.opened, ranker ? skippingQueries(how, ranker.within) : how, job.context, outputs)
   const sources: Source[] = copies ? await withCopiedCells(job, bare, how, hasTypes) : []
   if (!copies) for (const source of bare) sources.push(await withKeptTexts(job, source, how))
   if (input) sources.push({ path: '', blocks: () => [{ block: { rows: input.length, values: input } }] })
   const place = sink instanceof PartFolder ? sink.place : undefined
-  yield* job.answer(
-    encodeAnswers,
-    { top, probabilityOf, keepsDigits, isShown, form: sink?.form, place, renames: copies && !!sink },
-    sources,
-  )
+  const encoding = { top, probabilityOf, keepsDigits, isShown, form: sink?.form, place, renames: copies && !!sink }
+  yield* ranker ? rankedAnswers(job, sources, ranker.within, how) : job.answer(encodeAnswers, encoding, sources)
   if (job.rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)
 }

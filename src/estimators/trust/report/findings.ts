@@ -14,12 +14,16 @@ import { classSections } from './classes.ts'
 import { facts, figure, figures, table, verdictBox, withFlags } from './parts.ts'
 import { style } from './style.ts'
 import { valueSections } from './values.ts'
+import type { OrderScores } from '../order-scores.ts'
+import { orderSections } from './order.ts'
 
 /** The results of scoring a model. A model without a target lacks the optional ones. */
 export interface Findings {
   readonly verdict?: Verdict | undefined
   readonly drivers?: readonly Driver[] | undefined
   readonly scores?: Scores | undefined
+  /** Replaces `scores` for a ranking and for new links. */
+  readonly order?: OrderScores | undefined
   readonly sample?: PredictedSample | undefined
   readonly warnings: readonly Warning[]
   readonly importances: readonly Importance[]
@@ -52,7 +56,7 @@ ${verdict && verdictBox(verdict, verdict.code === 'better' && warnings.length ==
 ${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${warnings.map(({ message }) => html`<li>${withFlags(message)}</li>`)}</ul>`}
 ${findings.importances.length > 0 && html`<h2>What drives ${shownText(target)}</h2>${driverSection(findings)}`}
 ${scored && html`<h2>Scores</h2>${scored.summary}${siteSection(scores, findings)}${scored.details}`}
-${end}
+${findings.order && orderSections(findings.order)}${end}
 </main>`
   return htmlPage({ title: shownText(title), style, body })
 }

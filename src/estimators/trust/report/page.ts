@@ -20,6 +20,7 @@ import type { Pipeline } from '../../pipeline.ts'
 import type { ColumnUse } from '../column-uses.ts'
 import { type Findings, findingsPage } from './findings.ts'
 import { facts, figure, figures, table } from './parts.ts'
+import { orderTitle } from '../order-scores.ts'
 
 /** The contents of the report of a fit. The scores are those of `parts.test`, or of `parts.train` if no rows were held out. */
 export interface FitReport extends Findings {
@@ -45,26 +46,31 @@ const [mostClusters, mostNames] = [50, 40]
 
 /** Builds the report of a fit. */
 export function reportPage(report: FitReport, command: 'fit' | 'run' = 'fit'): string {
-  const { name, model, parts, seconds, scores, clusters, columns, search, verdict, epsilon } = report
+  const { name, model, parts, seconds, scores, order, clusters, columns, search, epsilon } = report
   const { all, train, weights } = parts
-  const title = (scores ?? verdict) && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`
+  const title = titleOf(report)
   const fitted = `${capital(name)} was fitted on ${counted(train.rows, 'row')} in ${formatSeconds(seconds)}.`
   const sites = ownersOf(train)?.sites
   const unlabelled = all.assumed?.find(({ kind }) => kind === 'unlabelled')
   const origin = [
     fitted,
     sites && `The rows stayed at the sites ${joinWords(sites.map(({ name }) => name))}.`,
-    scores && scoredOn(parts),
+    (scores ?? order) && scoredOn(parts),
     epsilon && `The sites used differential privacy at epsilon ${epsilon}, so they could not check for leaks, duplicates or rare classes.`,
     weights && `The rows are weighted by ${weights.column}.`,
     unlabelled && `${unlabelled.text}.`,
   ]
   const end = html`${clusters && clusterSection(clusters, train.rows)}
 ${columns && columnSections(columns, sites !== undefined)}
-${scores && !sites && untriedSection(report)}
+${(scores ?? order) && !sites && untriedSection(report)}
 ${restartSection(report)}
 ${search ? searchSection(search) : optionSection([{ name, options: model?.estimator_.options ?? {} }])}`
   return findingsPage(report, { command, title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
+}
+
+function titleOf({ parts: { all }, scores, order, verdict }: FitReport): string {
+  if (order) return orderTitle(order, all.name)
+  return (scores ?? verdict) && all.targetName !== undefined ? `Predicting ${all.targetName} in ${all.name}` : `Model of ${all.name}`
 }
 
 function scoredOn({ rule, test }: FitReport['parts']): string {

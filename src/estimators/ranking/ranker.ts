@@ -1,0 +1,48 @@
+import { readSaved } from '../../base/files/read-saved.ts'
+import { buildFromSafetensors, decodeSafetensors, encodeSafetensors } from '../../base/files/safetensors.ts'
+import { ranksWithin } from '../../data/rows/queries.ts'
+import { listOfRows } from '../../nn/inference/predict-rows.ts'
+import type { Prediction, PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
+import { Pipeline } from '../pipeline.ts'
+import type { AnyEstimator } from '../table.ts'
+import { queriesOfRows } from './query-column.ts'
+
+/** A regressor whose predictions order the rows of each query. Its file is that of a pipeline, with the note `within`. */
+export class Ranker extends Pipeline {
+  /** The column with the query of each row. It is no feature. */
+  readonly within: string
+
+  constructor(steps: Pipeline['steps'], within: string) {
+    super(steps)
+    this.within = within
+  }
+
+  /** @internal */
+  static of(regressor: Pipeline, within: string): Ranker {
+    return Pipeline.ofFitted(regressor.steps_ as [AnyEstimator], new Ranker(regressor.steps, within)) as Ranker
+  }
+
+  /** @internal */
+  static read(path: string): Ranker {
+    const bytes = readSaved(path)
+    return buildFromSafetensors(bytes, path, ({ within }) => Ranker.of(Pipeline.from(bytes, path)!, within))
+  }
+
+  /** Predicts the score of each row, and its rank in its query, from 1. Rows without the column {@link within} form one query. */
+  override async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<(Prediction & { readonly rank: number })[]> {
+    const predictions = await super.predictRows(rows, options)
+    return this.withRanks(listOfRows(rows), predictions, ({ prediction }) => prediction as number)
+  }
+
+  /** @internal */
+  withRanks<Each>(rows: unknown, predictions: readonly Each[], scoreOf: (prediction: Each) => number): (Each & { rank: number })[] {
+    const queries = queriesOfRows(rows, this.within) ?? new Int32Array(predictions.length)
+    const ranks = ranksWithin(queries, predictions.map(scoreOf))
+    return predictions.map((prediction, row) => ({ ...prediction, rank: ranks[row] }))
+  }
+
+  override toBytes(): Uint8Array {
+    const { tensors, metadata } = decodeSafetensors(super.toBytes(), 'Ranker')
+    return encodeSafetensors(tensors, { ...metadata, within: this.within })
+  }
+}
