@@ -15,6 +15,8 @@ import type { Forecaster } from './forecast/forecaster.ts'
 import type { SavedEstimator } from './load-estimator.ts'
 import type { OnnxModel } from './onnx-model.ts'
 import { openForecaster, openSaved } from './open-saved.ts'
+import type { LinkPredictor } from './links/link-predictor.ts'
+import type { Ranker } from './ranking/ranker.ts'
 
 /** The class of each kind of model. */
 interface Models {
@@ -38,7 +40,7 @@ export interface LoadOptions extends PretrainedOptions, Omit<ImportOptions, 'ext
   readonly system?: StreamSystem
 }
 
-type AnyOptions = Omit<LoadOptions, 'kind'> & { readonly kind?: keyof Models | 'forecaster' }
+type AnyOptions = Omit<LoadOptions, 'kind'> & { readonly kind?: keyof Models | 'forecaster' | 'ranking' | 'links' }
 
 /** For each source of a model: its name in errors, and the options that apply to it. */
 const sources = {
@@ -49,10 +51,12 @@ const sources = {
   stream: { name: 'the model of a stream', options: { system: kinds.object } },
   policy: { name: 'a policy', options: { environment: kinds.text } },
   forecaster: { name: 'a forecaster', options: {} },
+  ranking: { name: 'a ranking', options: {} },
+  links: { name: 'a model of links', options: {} },
 } as const
 
 const known = {
-  kind: oneOf('network', 'estimator', 'onnx', 'stream', 'policy', 'forecaster'),
+  kind: oneOf('network', 'estimator', 'onnx', 'stream', 'policy', 'forecaster', 'ranking', 'links'),
   ...Object.assign({}, ...Object.values(sources).map(({ options }) => options)),
   signal: kinds.signal,
 }
@@ -74,9 +78,13 @@ export function load<Kind extends keyof Models = keyof Models>(
 ): Promise<Models[Kind]>
 /** Opens a model that continues time series. */
 export function load(path: string | URL, options: Pick<LoadOptions, 'signal'> & { readonly kind: 'forecaster' }): Promise<Forecaster>
+/** Opens an estimator that ranks the rows of each query. */
+export function load(path: string | URL, options: Pick<LoadOptions, 'signal'> & { readonly kind: 'ranking' }): Promise<Ranker>
+/** Opens a model that scores pairs of nodes. */
+export function load(path: string | URL, options: Pick<LoadOptions, 'signal'> & { readonly kind: 'links' }): Promise<LinkPredictor>
 /** Opens a policy. @typeParam Action - `Float32Array` if the actions are continuous */
 export function load<Action>(path: string | URL, options: LoadOptions & { readonly kind: 'policy' }): Promise<Policy<Action>>
-export async function load(path: string | URL, options: AnyOptions = {}): Promise<LoadedModel | Forecaster> {
+export async function load(path: string | URL, options: AnyOptions = {}): Promise<LoadedModel | Forecaster | LinkPredictor> {
   const from = pathOf(path)
   requireOptions('load', options, known)
   const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as AnyOptions
@@ -101,7 +109,8 @@ async function open(from: string, { kind, signal, ...options }: AnyOptions): Pro
   const forNetworks = Object.fromEntries(Object.entries(options).filter(([name]) => name in importOptions))
   const saved = await openSaved('load', file, { ...forNetworks, kind, system })
   const isPolicy = saved.kind === 'network' && kind !== 'network' && (saved.model.table.policy ?? environment) !== undefined
-  requireFit(from, isPolicy ? 'policy' : saved.kind, kind, options)
+  const found = kind === 'ranking' && 'withRanks' in saved.model ? kind : saved.kind
+  requireFit(from, isPolicy ? 'policy' : found, kind, options)
   return isPolicy ? policyOf(saved.model, from, environment) : (saved.model as LoadedModel)
 }
 
@@ -117,7 +126,7 @@ function pathOf(path: string | URL): string {
 function fileOf(from: string, kind: AnyOptions['kind']): string {
   if (kind === undefined) return findModelToUse('load', from)
   const names = ['model.onnx', 'model.safetensors']
-  return findModelFile('load', from, kind === 'estimator' ? names.toReversed() : names)
+  return findModelFile('load', from, kind === 'estimator' || kind === 'ranking' ? names.toReversed() : names)
 }
 
 /** @throws {ConfigError} if the model is not of the expected kind, or an option does not apply to it */

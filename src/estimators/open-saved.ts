@@ -17,6 +17,7 @@ import type { OnnxModel } from './onnx-model.ts'
 import { answerer } from '../nn/inference/answerer.ts'
 import { DriftCheck } from './trust/drift.ts'
 import { readProfile } from './trust/profile.ts'
+import type { LinkPredictor } from './links/link-predictor.ts'
 
 /** An open model file. A policy is a network. */
 export type Saved =
@@ -24,6 +25,7 @@ export type Saved =
   | { readonly kind: 'estimator'; readonly model: Member }
   | { readonly kind: 'onnx'; readonly model: OnnxModel }
   | { readonly kind: 'stream'; readonly model: StreamModel }
+  | { readonly kind: 'links'; readonly model: LinkPredictor }
 
 /** How to open a file. */
 export interface Opening extends Omit<ImportOptions, 'external'> {
@@ -50,6 +52,7 @@ async function openFile(who: string, path: string, { kind, system, ...options }:
   }
   if (content === 'estimator') return { kind: 'estimator', model: (await import('./recipe.ts')).modelFromBytes(readSaved(path), path) }
   if (content === 'ranker') return { kind: 'estimator', model: (await import('./ranking/ranker.ts')).Ranker.read(path) }
+  if (content === 'links') return { kind: 'links', model: (await import('./links/link-predictor.ts')).LinkPredictor.read(path) }
   const asOnnx = async (): Promise<Saved> => ({ kind: 'onnx', model: (await import('./onnx-model.ts')).OnnxModel.read(path) })
   if (kind === 'onnx' || isEstimator(path)) return asOnnx()
   try {
@@ -79,7 +82,7 @@ async function hasSeveralValues(network: TrainedModel): Promise<boolean> {
   return networkClasses(network) !== undefined && scoresOf(network.model) === 'scores'
 }
 
-function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' | 'forecaster' | 'ranker' {
+function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator' | 'stream' | 'forecaster' | 'ranker' | 'links' {
   const refuse = (what: string, got: string, fix: string, cause?: unknown): DataError =>
     new DataError(faultText(`${who}: ${path} ${what}`, 'a model as ONNX or safetensors', got, fix), { path }, cause)
   let head: Uint8Array = new Uint8Array(0)
@@ -104,6 +107,7 @@ function contentOf(who: string, path: string): 'onnx' | 'converted' | 'estimator
   }
   if (metadata['estimator'] === 'Forecaster') return 'forecaster'
   if (metadata['estimator'] === 'Pipeline' && 'within' in metadata) return 'ranker'
+  if (metadata['estimator'] === 'Pipeline' && 'links' in metadata) return 'links'
   if (metadata['estimator'] !== undefined) return metadata['estimator'] === streamModelKind ? 'stream' : 'estimator'
   const folder = dirname(path)
   const fix = isPretrained(folder) ? `pass ${folder}` : basename(folder) === 'checkpoint' ? `pass ${dirname(folder)}` : 'use its ONNX file'

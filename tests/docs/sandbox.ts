@@ -21,6 +21,7 @@ export async function enterSandbox(name: string): Promise<string> {
     copyFileSync(join('examples', file), file)
   copyFileSync('customers.csv', 'new-customers.csv')
   writeTables()
+  writeRankingsAndGraphs()
   writeFileSync('reviews.csv', reviewsCsv(60))
   writeEncoder('encoder')
   for (const name of ['gpt2', 'llama', 'timm-resnet', 'dinov2'])
@@ -78,6 +79,17 @@ function writeTables(): void {
   for (const part of [1, 2]) writeFileSync(`sales/part-${part}.csv.gz`, gzipSync(`price,stock,sold\n${measured.join('\n')}\n`))
   writeFileSync('news.libsvm.gz', gzipSync('1 1:0.5 7:1\n0 2:0.25 3:1\n1 1:1\n'))
   for (const name of ['prices.parquet', 'measured.parquet']) copyFileSync(join(root, 'tests/docs/prices.parquet'), name)
+}
+
+function writeRankingsAndGraphs(): void {
+  const results = Array.from({ length: 120 }, (_, i) => [i % 12, `page-${i}`, (i % 7) / 7, (i % 7) >> 1])
+  for (const name of ['results', 'later-results', 'new-results'])
+    writeFileSync(`${name}.csv`, `query,page,match,grade\n${results.join('\n')}\n`)
+  writeFileSync('train.libsvm', results.map(([query, , match, grade]) => `${grade} qid:${query} 1:${match}\n`).join(''))
+  const edges = Array.from({ length: 120 }, (_, i) => [i % 40, (i + 1 + Math.floor(i / 40)) % 40])
+  writeFileSync('edges.csv', `source,target\nada,1\nbob,2\n${edges.join('\n')}\n`)
+  for (const name of ['later-edges', 'node-pairs']) writeFileSync(`${name}.csv`, 'source,target\nada,bob\n1,5\n')
+  writeFileSync('users.csv', 'name\nada\nbob\n')
 }
 
 /** Twenty images and their classes as IDX files. */

@@ -15,7 +15,7 @@ import { LabelColumn } from './label-column.ts'
 import { Parts, withProgress } from './parts.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 import { textLines } from './text-lines.ts'
-import { NameCodes } from '../rows/queries.ts'
+import { NameCodes } from '../name-codes.ts'
 import { readQids, unusedQids } from './libsvm-queries.ts'
 
 /** Options for reading LIBSVM text. */

@@ -1,26 +1,8 @@
 /** A query is a group of rows that are ranked against each other. Its rows need not be adjacent. */
-import { GrowableArray } from '../growable-array.ts'
+import type { CodedNames } from '../name-codes.ts'
 
-/** The name of each row's query, in the form of `Cells`. */
-export interface Queries {
-  readonly values: readonly string[]
-  readonly codes: Int32Array
-}
-
-/** Numbers names in the order of their first appearance. */
-export class NameCodes {
-  readonly #known = new Map<string, number>()
-  readonly #codes = new GrowableArray('int32')
-
-  add(name: string): void {
-    if (!this.#known.has(name)) this.#known.set(name, this.#known.size)
-    this.#codes.push(this.#known.get(name)!)
-  }
-
-  finish(): Queries {
-    return { values: [...this.#known.keys()], codes: this.#codes.toArray() }
-  }
-}
+/** The query of each row. */
+export type Queries = CodedNames
 
 /** The rows of each query. */
 export function rowsByQuery<Query>(queries: ArrayLike<Query>): Map<Query, number[]> {

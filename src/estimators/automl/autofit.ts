@@ -20,6 +20,7 @@ import { autoFolder, withAutoResume } from '../../run/options/auto-resume.ts'
 import { fitStateFile } from '../workflow/fit-state.ts'
 import { StageClock, type StageTime } from '../../base/stage-clock.ts'
 import type { Ranker } from '../ranking/ranker.ts'
+import type { LinkPredictor } from '../links/link-predictor.ts'
 
 export type { AutofitOptions }
 
@@ -97,6 +98,8 @@ export function autofit(
   table: Dataset,
   options: TaskOptions<'ranking'> & { readonly within?: string },
 ): Promise<TaskResult<Ranker, 'explain'>>
+/** Learns which nodes are likely to be linked, and scores that on held-out edges. @param edges - The result of `data.readEdges` */
+export function autofit(edges: Dataset, options: TaskOptions<'links'>): Promise<TaskResult<LinkPredictor>>
 /** Fits one estimator with the preprocessing that it needs, scores it on held-out rows, and fits it again on all rows. */
 export function autofit(table: Dataset, options: OneEstimatorOptions): Promise<OneEstimatorResult>
 /**
@@ -129,7 +132,7 @@ export async function autofit(
 async function fitTable(
   table: Dataset,
   options: WorkflowOptions | ForecastOptions,
-): Promise<OneEstimatorResult | AutofitResult | ForecastResult> {
+): Promise<(TaskResult<object> & Partial<Omit<AutofitResult, 'model'>>) | ForecastResult> {
   if (asksForForecast(options)) {
     const { requireForecastOptions } = await import('../forecast/forecast-options.ts')
     requireForecastOptions(options, known)
@@ -158,12 +161,13 @@ async function fitTable(
   const { model, warnings, parts, search } = fit
   clock.enter('score')
   const testScores = await testScoresOf(fit)
-  const result: OneEstimatorResult = {
-    model: fit.complete as Pipeline<BestEstimator>,
+  const explainRows: AutofitResult['explain'] = (rows, more) => explain(model, rows, { background: parts.all, ...more })
+  const result = {
+    model: fit.complete,
     warnings,
     stages: clock.times(),
     ...(testScores && { testScores }),
-    explain: (rows, more) => explain(model, rows, { background: parts.all, ...more }),
+    ...(options.task !== 'links' && { explain: explainRows }),
   }
   if (!search) return result
   const { leaderboard, metric, positive, skipped, tried, run } = search

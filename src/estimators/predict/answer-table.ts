@@ -34,6 +34,7 @@ export function answerTable(answers: Answers, { kind, answerer }: Opened, shape:
   }
   if (texts) return [{ column: { name: 'continuation', type: 'text', predicted: 'continuation' }, cells: { values: texts } }]
   if (answers.labels) return labelColumns(answers, answers.labels)
+  if (kind === 'links') return [numbers('score', answers.values)]
   if (!classes) return valueColumns(answers)
   // The classes of a network that are named 0, 1, 2, … are printed as numbers.
   const isNumbered = kind === 'network' && classes.every((name, at) => name === String(at))

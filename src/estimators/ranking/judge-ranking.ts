@@ -4,7 +4,7 @@ import { foldRuleOf } from '../../data/rows/fold-rule.ts'
 import { type Queries, rowsByQuery } from '../../data/rows/queries.ts'
 import { take } from '../../data/rows/take.ts'
 import { widthOf } from '../../data/sparse.ts'
-import { type Importance, importanceOf } from '../explain/permutation-importance.ts'
+import { type Importance, type ImportanceOptions, importanceOf } from '../explain/permutation-importance.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { columnUses } from '../trust/column-uses.ts'
 import { driversOf } from '../trust/drivers.ts'
@@ -57,7 +57,8 @@ async function rankColumns({ parts, listener, clock }: Workflow, model: Pipeline
   const some = { ...queries, codes: numbers.map((row) => queries.codes[row]) }
   const score = async (rows: Dataset): Promise<number> => (await scoreQueries(model, rows, some))!.metrics[0].value
   const places = widthOf(test) > most.columns ? likelyColumns(model, parts.train).slice(0, most.columns) : undefined
-  const importances = await importanceOf({ score }, take(test, numbers), { onProgress: (work) => listener.onWork?.(work) }, places)
+  const options: ImportanceOptions = { nRepeats: places ? 1 : 3, onProgress: (work) => listener.onWork?.(work) }
+  const importances = await importanceOf({ score }, take(test, numbers), options, places)
   if (places) listener.onNote(`only the ${places.length} likeliest of ${widthOf(test)} columns get an importance, to save time`)
   return importances
 }

@@ -1,4 +1,4 @@
-/** Ranks the rows of files. The workers score the rows, and the driver orders them, because a query may be spread over all splits. */
+/** Ranks the rows of files. The workers score the rows, and the driver orders them, because a query may have rows in all splits. */
 import { basename } from 'node:path'
 import { DataError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
@@ -6,7 +6,8 @@ import { findReader } from '../../data/readers/find-reader.ts'
 import { onlyInFolders } from '../../data/readers/folder-columns.ts'
 import { libsvmQueries } from '../../data/readers/libsvm-queries.ts'
 import { readLibsvm } from '../../data/readers/read-file.ts'
-import { NameCodes, type Queries, ranksWithin } from '../../data/rows/queries.ts'
+import { NameCodes } from '../../data/name-codes.ts'
+import { type Queries, ranksWithin } from '../../data/rows/queries.ts'
 import { type Cells, listOfCells, rowCount, sliceCells } from '../../data/tables/cells.ts'
 import type { Column } from '../../data/tables/columns.ts'
 import { plainPiece } from '../../data/tables/encoder.ts'

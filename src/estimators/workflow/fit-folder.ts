@@ -157,8 +157,11 @@ export class FitFolder {
     this.#tryTo(() => new RunFolder(this.#dir).addOptions({ modelRows, ...(encoder && { encoder }), ...this.#command() }))
     const score = order ? recordedOrder(order) : scores && recordedScore(scores)
     if (score) this.#tryTo(() => new RunFolder(this.#dir).addScore(score))
-    describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
-    if (search) this.#files.onnx = this.#saveOnnx(model)
+    // Users never see the rows of a model of links, and its classifier is useless without the graph.
+    if (this.#options.task !== 'links') {
+      describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
+      if (search) this.#files.onnx = this.#saveOnnx(model)
+    }
     // The checkpoint of a search holds the predictions of every trial.
     if (failure === undefined) for (const name of [fitStateFile, refitFolder, ...(search ? ['checkpoint'] : [])]) this.#remove(name)
     return this.#files

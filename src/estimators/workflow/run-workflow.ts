@@ -22,5 +22,6 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
 async function placeFor(table: Dataset, options: WorkflowOptions): Promise<RowPlace> {
   requireTaskOptions(options)
   if (options.task === 'ranking') return (await import('../ranking/ranking-place.ts')).rankingPlace(table, options)
+  if (options.task === 'links') return (await import('../links/links-place.ts')).linksPlace(table, options)
   return rowsHere(table, options)
 }

@@ -1,5 +1,6 @@
-/** `tutti evaluate` for a ranking. */
+/** `tutti evaluate` for a ranking, and for new links. */
 import { basename } from 'node:path'
+import type { Command } from 'commander'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
@@ -21,25 +22,30 @@ import type { EvaluateFlags } from './evaluate.ts'
 import { trainingFileWarnings } from './judge-file.ts'
 import { readTruth } from './read-truth.ts'
 import { reportEvaluation } from './report-evaluation.ts'
+import { scoreNewEdges } from '../../../estimators/links/link-files.ts'
+import { refuseForLinks } from '../predict/model-flags.ts'
 
 type Paths = Readonly<Record<'from' | 'file' | 'report', string>>
 
-export async function evaluateOrder(opened: Opened, paths: Paths, flags: EvaluateFlags, context: CommandContext): Promise<void> {
+export async function evaluateOrder(opened: Opened, paths: Paths, command: Command, context: CommandContext): Promise<void> {
   const { from, file, report } = paths
   const { output } = context
+  const flags = command.opts<EvaluateFlags>()
+  const hasLinks = opened.kind === 'links'
+  if (hasLinks) refuseForLinks(Object.keys(flags).filter((name) => command.getOptionValueSource(name) === 'cli'))
   if (flags.weight !== undefined) throw new ConfigError('evaluate: --weight does not apply to the scores of an order (leave the flag out)')
   requireWritable(report)
   using stop = context.interrupts()
   const { order, job } = await showJob(opened, {}, { command: 'evaluate', flags, output, stop }, async (own) => ({
     job: own,
-    order: await scoreQueries(own, file, flags),
+    order: await (hasLinks ? scoreNewEdges : scoreQueries)(own, file, flags),
   }))
   const said = printNotes(job.notes, opened.answerer, output)
   const seen = trainingFileWarnings(opened.file!, file, job)
   for (const warning of seen) output.note(warningText(warning))
   const warnings = [...seen, ...(said.warnings ?? [])]
   const findings = { order, warnings, notes: said.notes, verdict: orderVerdict(order, warnings), importances: [] }
-  const scored = counted(order.rows, 'row')
+  const scored = hasLinks ? counted(order.size, 'new edge') : counted(order.rows, 'row')
   const origin = `The model ${basename(from)} was scored on ${scored} of ${basename(file)}.`
   const frame = { title: orderTitle(order, basename(file)), target: undefined, origin }
   reportEvaluation(findings, frame, { model: opened.answerer.name, report }, output)

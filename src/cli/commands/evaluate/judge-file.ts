@@ -70,7 +70,7 @@ export async function judgeFile(
 ): Promise<Findings & Pick<PrintedNotes, 'notes'> & { scores: Scores }> {
   const { answerer } = opened
   const { rules } = truth
-  const model = opened.kind === 'stream' || opened.kind === 'forecaster' ? undefined : opened.model
+  const model = opened.kind === 'stream' || opened.kind === 'forecaster' || opened.kind === 'links' ? undefined : opened.model
   const sample = sampleOf(charted, rules)
   const pieces = features.map((block) => estimatorRows(receivedBlock(block, answerer.inputs), answerer.inputs) as Dataset).filter(isTable)
   const own = [

@@ -37,7 +37,8 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   if (forTexts) throw new ConfigError(`evaluate: --${forTexts} applies only to a model that writes text (leave the flag out)`)
   if (opened.kind === 'forecaster')
     return await (await import('../forecast/use-forecaster.ts')).evaluateForecast(opened.model, file, report, command, output)
-  if (rankerOf(opened)) return await (await import('./evaluate-order.ts')).evaluateOrder(opened, { from, file, report }, flags, context)
+  if (opened.kind === 'links' || rankerOf(opened))
+    return await (await import('./evaluate-order.ts')).evaluateOrder(opened, { from, file, report }, command, context)
   const model = opened.answerer
   if (opened.kind === 'network' && (await (await import('./evaluate-targets.ts')).evaluateTargets(opened.model, file, command, context)))
     return

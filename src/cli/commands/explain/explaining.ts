@@ -10,7 +10,7 @@ import type { Opened } from '../../../estimators/predict/open-answerer.ts'
 export interface Reading {
   /** The file of the model. */
   readonly source: string
-  readonly opened: Exclude<Opened, { kind: 'stream' | 'forecaster' }>
+  readonly opened: Exclude<Opened, { kind: 'stream' | 'forecaster' | 'links' }>
   readonly flags: ExplainFlags
   readonly output: Output
   readonly signal: AbortSignal

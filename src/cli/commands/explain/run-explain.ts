@@ -38,8 +38,9 @@ export async function runExplain(from: string, file: string | undefined, flags: 
   const source = findModelToUse('explain', from)
   if (hasOnlyHosts(flags)) await checkHostsOf(spreadOf({ ...flags }), signal)
   await using opened = await openAnswerer('explain', source)
-  if (opened.kind === 'stream' || opened.kind === 'forecaster' || opened.answerer.inputs.kind === 'texts') {
-    const got = opened.kind === 'stream' ? 'the model of a stream' : opened.kind === 'forecaster' ? 'a forecaster' : 'one that reads texts'
+  if (opened.kind === 'stream' || opened.kind === 'forecaster' || opened.kind === 'links' || opened.answerer.inputs.kind === 'texts') {
+    const names: Record<string, string> = { stream: 'the model of a stream', forecaster: 'a forecaster', links: 'a model of links' }
+    const got = names[opened.kind] ?? 'one that reads texts'
     const what = `explain: ${opened.answerer.name} is not supported`
     throw new ConfigError(faultText(what, 'a model of columns or images', got, 'use it with tutti predict'))
   }

@@ -17,13 +17,14 @@ import { isLegacyFit } from '../../../estimators/workflow/fit-state.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { checkEarly, type RoomCheck, type FileSettings, noteAssumptions, pathOfTable, readFeatures } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
-import type { Output } from '../../terminal/output.ts'
-import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
+import { flagOf, type Output } from '../../terminal/output.ts'
+import { readingOptions, refuseForListed, type RunSettings } from '../../options/run-options.ts'
 import type { FitFlags } from './fit-flags.ts'
 import { choosesOnHosts } from '../../../fabric/host-choice.ts'
 import { changeDataset } from '../../../data/make-dataset.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
 import { unusedQids } from '../../../data/readers/libsvm-queries.ts'
+import { edgeFlags, loadEdges } from '../../files/load-edges.ts'
 
 /** The options of estimators that can list columns, in the spellings of `--set`. */
 const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attributes|init)$/i
@@ -35,6 +36,7 @@ export async function loadForFit(
   { resume, task, within, ...options }: WorkflowOptions,
   output: Output,
 ): Promise<Dataset> {
+  if (task === 'links') return await loadGraph(from, settings, output)
   const { estimator: id } = options
   const classes = id === undefined ? {} : estimatorClasses(id)
   const check: RoomCheck = async (sample, factor) => (choosesOnHosts(options) ? undefined : await requireRoom(sample, factor, options))
@@ -71,6 +73,13 @@ export async function loadForFit(
   }
   if (embedded) await loadEncoder(data, { ...embedded, isLegacy: isLegacyFit(resume) }, output)
   return data
+}
+
+async function loadGraph(from: string, settings: RunSettings, output: Output): Promise<Dataset> {
+  const ofTables = ['target', ...readingOptions.map(({ name }) => name)].filter((name) => !edgeFlags.some((own) => own === name))
+  const unused = Object.keys(present(settings)).find((name) => ofTables.includes(name))
+  if (unused) throw new ConfigError(`fit: ${flagOf(unused)} does not apply to a list of edges (leave it out)`)
+  return await loadEdges(from, settings, output)
 }
 
 /** The grades are values, and the queries keep their exact texts. */

@@ -29,7 +29,8 @@ Examples:
   tutti fit --estimator random-forest --data customers.csv --target stays --split by:region
   tutti fit --data reviews.csv --target label --embed hf:sentence-transformers/all-MiniLM-L6-v2
   tutti fit --data daily-sales.csv --target units --time day --horizon 14 --by shop
-  tutti fit hits.csv --target grade --task ranking --within query
+  tutti fit results.csv --target grade --task ranking --within query
+  tutti fit edges.csv --task links
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti fit --group clinics --data patients --target stroke --estimator hist-gradient-boosting
@@ -133,7 +134,7 @@ export const addFit: AddCommand = (program, context) => {
       if (flags.embedColumns && flags.embed === undefined)
         throw new ConfigError('--embed-columns: there is no encoder — expected --embed, too (name one, such as hf:OWNER/MODEL)')
       // These modules are imported late, so that `--help` is fast.
-      await (await import('../../files/workers-ahead.ts')).startWorkersAhead([flags.data], flags)
+      if (flags.task !== 'links') await (await import('../../files/workers-ahead.ts')).startWorkersAhead([flags.data], flags)
       await (await import('./run-fit.ts')).runFit(flags, context)
     })
 }

@@ -125,9 +125,9 @@ export async function optionsOf(flags: FitFlags, settings: RunSettings): Promise
 export function chooseFolder(flags: FitFlags, id: string, output: Output): string {
   if (flags.save !== undefined && !/\.(onnx|safetensors)$/i.test(flags.save))
     throw new ConfigError(`--save: unknown format — expected a file that ends in .onnx or .safetensors, got ${flags.save}`)
-  if (flags.embed !== undefined && /\.onnx$/i.test(flags.save ?? ''))
+  if ((flags.embed !== undefined || flags.task === 'links') && /\.onnx$/i.test(flags.save ?? ''))
     throw new ConfigError(
-      `--save: a model with --embed cannot be written as ONNX — expected a file that ends in .safetensors, got ${flags.save}`,
+      `--save: a model with ${flags.embed === undefined ? '--task links' : '--embed'} cannot be written as ONNX — expected a file that ends in .safetensors, got ${flags.save}`,
     )
   if (flags.save !== undefined) requireWritable(flags.save)
   const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${nameOfData(flags.data)}`, new Date())

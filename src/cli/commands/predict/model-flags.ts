@@ -39,6 +39,7 @@ export async function openWithFlags(from: string, flags: ModelFlags, output: Out
   const opened = isPretrained(from)
     ? await openNetwork(await openPretrained(from, present({ maxTokens, imageSize }), output), options)
     : await openAnswerer('predict', findModelToUse('predict', from), options)
+  if (opened.kind === 'links') refuseForLinks(flags.typed, file === undefined ? ['top'] : [])
   requireFit(opened, flags)
   return opened
 }
@@ -56,6 +57,13 @@ const isPretrainedNetwork = ({ kind, model }: Opened): boolean => kind === 'netw
 
 const numberFlags = ['scale', 'shift', 'decimal', 'missingValues', 'indexBase', 'dates']
 const tableFlags = ['keep', 'target', 'header', 'delimiter', ...numberFlags, ...layoutFlags]
+
+/** @throws {ConfigError} if the user typed a flag that only models of tables or texts have, or one of `more` */
+export function refuseForLinks(typed: readonly string[], more: readonly string[] = []): void {
+  const ofTables = tableFlags.filter((name) => !['header', 'sheet', 'encoding'].includes(name))
+  const names = [...ofTables, ...textFlags, 'keepAll', 'values', 'batchSize', ...more]
+  refuseFlags({ typed }, names, 'LinkPredictor', 'a model of a table or of texts', 'one that scores pairs of nodes')
+}
 
 function requireFit(opened: Opened, flags: ModelFlags): void {
   const { name, inputs, task, classes, givesOnlyBest } = opened.answerer
@@ -87,7 +95,13 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
 }
 
 /** @throws {ConfigError} if the user typed one of the flags `names`, which need the `expected` kind of model */
-function refuseFlags({ typed }: ModelFlags, names: readonly string[], model: string, expected: string, got = 'another model'): void {
+function refuseFlags(
+  { typed }: Pick<ModelFlags, 'typed'>,
+  names: readonly string[],
+  model: string,
+  expected: string,
+  got = 'another model',
+): void {
   const name = names.find((each) => typed.includes(each))
   if (name === undefined) return
   const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'

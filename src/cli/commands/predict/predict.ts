@@ -67,7 +67,7 @@ export const addPredict: AddCommand = (program, context) => {
       argument(parseCount),
       256,
     )
-    .option('--top <k>', 'number of most likely classes per row', argument(parseCount), 1)
+    .option('--top <k>', 'number of most likely classes per row, or of new links for each node of the file', argument(parseCount), 1)
     .option('--values', 'print the raw outputs, even for a classifier')
     .option(
       '--image-size <pixels>',

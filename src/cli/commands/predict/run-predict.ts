@@ -59,7 +59,8 @@ async function printAnswers(
   const asked = answerOptionsOf(opened, options)
   // JSON and devices such as /dev/stdout would pass some control characters of generated text on to the terminal.
   const isShown = output.stdout.isTTY === true && (path?.startsWith('/dev/') ?? true)
-  const how = { ...options, batchSize: asked.network?.batchSize, isShown }
+  const topLinks = options.typed.includes('top') ? options.top : undefined
+  const how = { ...options, batchSize: asked.network?.batchSize, isShown, topLinks }
   let predictions: Answer[] | undefined
   const { rows, rowsOf, notes } = await showJob(opened, asked, { command: 'predict', flags: options, output, stop }, async (job) => {
     if (sink) await writeAnswers(job, files, how, sink)

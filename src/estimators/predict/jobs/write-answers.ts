@@ -23,6 +23,8 @@ export interface Writing extends Keeping, AnswerShape {
   /** Texts to predict instead of files. */
   readonly input?: readonly string[] | undefined
   readonly isShown?: boolean
+  /** For a model of links: the number of links to suggest for each node of the files. */
+  readonly topLinks?: number | undefined
 }
 
 export type AnswerSink = TableFile | PartFolder
@@ -53,6 +55,9 @@ function wouldJoin(folder: string, input: string): boolean {
 export async function* encodedAnswers(job: RowJob, files: readonly string[], how: Writing, sink?: AnswerSink): AsyncGenerator<Encoded> {
   const { answerer, kind, model } = job.opened
   const { input, keep, keepAll = false, top = 1, probabilityOf, keepsDigits, isShown } = how
+  const place = sink instanceof PartFolder ? sink.place : undefined
+  const encoding = { top, probabilityOf, keepsDigits, isShown, form: sink?.form, place, renames: false }
+  if (kind === 'links') return yield* (await import('../../links/link-files.ts')).linkAnswers(job, files, how, encoding)
   const hasTypes = sink !== undefined && isTyped(sink.form)
   const keepsFolders = keep !== undefined && (await folderKeysOf(files, keep)).some((key) => keep.includes(key))
   const copies = answerer.inputs.kind !== 'images' && (keepAll || keepsFolders || (keep !== undefined && hasTypes))
@@ -62,9 +67,9 @@ export async function* encodedAnswers(job: RowJob, files: readonly string[], how
   const sources: Source[] = copies ? await withCopiedCells(job, bare, how, hasTypes) : []
   if (!copies) for (const source of bare) sources.push(await withKeptTexts(job, source, how))
   if (input) sources.push({ path: '', blocks: () => [{ block: { rows: input.length, values: input } }] })
-  const place = sink instanceof PartFolder ? sink.place : undefined
-  const encoding = { top, probabilityOf, keepsDigits, isShown, form: sink?.form, place, renames: copies && !!sink }
-  yield* ranker ? rankedAnswers(job, sources, ranker.within, how) : job.answer(encodeAnswers, encoding, sources)
+  yield* ranker
+    ? rankedAnswers(job, sources, ranker.within, how)
+    : job.answer(encodeAnswers, { ...encoding, renames: copies && !!sink }, sources)
   if (job.rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)
 }

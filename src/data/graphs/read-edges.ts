@@ -1,0 +1,50 @@
+import { DataError } from '../../base/errors.ts'
+import { kinds, requireKind, requireOptions, shown } from '../../base/option-checks.ts'
+import { counted } from '../../base/text/format.ts'
+import type { Dataset } from '../dataset.ts'
+import { sourceName } from '../files/part-files.ts'
+import { makeDataset } from '../make-dataset.ts'
+import { NameCodes } from '../name-codes.ts'
+import { type ReadContext, splitContext } from '../read-context.ts'
+import { Graph } from './graph.ts'
+import { type NodeOptions, type NodeRows, nodeName, readNodes } from './read-nodes.ts'
+
+type Pairs = readonly (readonly (string | number)[])[]
+
+const known = { ignore: kinds.array, rows: kinds.count, header: kinds.flag, encoding: kinds.text, sheet: true } as const
+const pathOrList = { expected: 'a path or a list of pairs', fits: (value: unknown) => kinds.text.fits(value) || Array.isArray(value) }
+
+/**
+ * Reads an undirected graph. Each row of the result is one edge: two int32 features, which are positions in `vocabulary`, the names of the
+ * nodes. Loops and repeated edges are left out.
+ * @param from - A local table or text file with two nodes in each row, a pattern of such files, or a list of pairs
+ * @throws {DataError} naming the line that lacks a node
+ */
+export async function readEdges(from: string | Pairs, options: NodeOptions & ReadContext = {}): Promise<Dataset> {
+  requireKind('readEdges', 'the source', pathOrList, from)
+  const [reading, context] = splitContext<NodeOptions>('readEdges', options)
+  const isFile = typeof from === 'string'
+  requireOptions('readEdges', reading, isFile ? known : {})
+  const { nodes, columns, assumed } = isFile ? await readNodes(from, { ...reading, width: 2 }, context) : nodesOfPairs(from)
+  const edges = new Graph(nodes.values.length, nodes.codes).distinctEdges()
+  const numDropped = (nodes.codes.length - edges.length) / 2
+  const dropped = `left out ${counted(numDropped, 'row')} with a loop or a repeated edge (edges have no direction)`
+  return makeDataset({
+    name: isFile ? sourceName(from) : 'edges',
+    features: { dtype: 'int32', shape: [edges.length / 2, 2], values: edges } as Dataset['features'],
+    featureNames: new Set(columns).size === 2 ? columns : ['source', 'target'],
+    vocabulary: nodes.values,
+    assumed: numDropped > 0 ? [...assumed, { kind: 'rows', text: dropped }] : assumed,
+  })
+}
+
+function nodesOfPairs(pairs: Pairs): NodeRows {
+  const isName = (node: unknown): boolean => (typeof node === 'string' ? node.trim() !== '' : Number.isFinite(node))
+  const nodes = new NameCodes()
+  for (const [row, pair] of pairs.entries()) {
+    if (!Array.isArray(pair) || pair.length !== 2 || !pair.every(isName))
+      throw new DataError(`readEdges: row ${row} is no edge — expected two names or numbers, got ${shown(pair)}`)
+    for (const node of pair) nodes.add(nodeName(String(node)))
+  }
+  return { nodes: nodes.finish(), assumed: [] }
+}
