@@ -34,7 +34,7 @@ export async function* nodeLines(
   mayHaveSpaces: boolean,
 ): AsyncGenerator<NodeLine[]> {
   const { id } = await findReader(path)
-  const isText = ['csv', 'tsv', 'libsvm'].includes(id)
+  const isText = id === 'csv' || id === 'tsv'
   warnOfUnused('edges', options, [...(isText ? [] : ['encoding']), ...(id === 'xlsx' ? [] : ['sheet'])], `the format is ${id}`)
   if (isText) {
     const splitter = new LineSplitter(path, mayHaveSpaces)
@@ -44,7 +44,7 @@ export async function* nodeLines(
     return
   }
   if (!['json', 'parquet', 'arrow', 'xlsx', 'numpy'].includes(id))
-    throw faultAt({ area: 'edges', path }, 'the format has no edges', 'a text file or a table', id, 'check the path')
+    throw faultAt({ area: 'edges', path }, 'the format has no edges', 'two nodes in each row', id, 'check the path')
   let line = 1
   for await (const { names, cellsAt } of cellBlocks(path, present({ sheet: options.sheet }), context))
     yield rowsOfCells(names.map((_, at) => cellsAt(at))).map((row) => ({ fields: row.map(textOf), line: line++, names }))

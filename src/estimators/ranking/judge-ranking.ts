@@ -1,5 +1,6 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
+import { NameCodes } from '../../data/name-codes.ts'
 import { foldRuleOf } from '../../data/rows/fold-rule.ts'
 import { type Queries, rowsByQuery } from '../../data/rows/queries.ts'
 import { take } from '../../data/rows/take.ts'
@@ -29,7 +30,9 @@ export async function judgeRanking(workflow: Workflow, model: Pipeline, table: D
   const unscored = { warnings, columns, importances: [] }
   if (!test) return { ...unscored, verdict: untested('Score it on new queries with tutti evaluate.') }
   const groups = foldRuleOf(test) as () => ArrayLike<number>
-  const queries = { values: names, codes: Int32Array.from(groups()) }
+  const numbering = new NameCodes()
+  for (const group of Array.from(groups())) numbering.add(names[group] ?? String(group))
+  const queries = numbering.finish()
   const order = await scoreQueries(model, test, queries)
   if (!order) return { ...unscored, verdict: untested('No held-out query has two rows.') }
   const verdict = orderVerdict(order, warnings)

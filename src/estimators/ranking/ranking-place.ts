@@ -1,12 +1,12 @@
 /** The stages of a fit that differ for a ranking. A regressor learns the grades, and whole queries are held out. */
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
-import type { Dataset } from '../../data/dataset.ts'
+import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
 import { libsvmQueries } from '../../data/readers/libsvm-queries.ts'
-import type { Queries } from '../../data/rows/queries.ts'
-import { mapped } from '../../data/rows/views.ts'
+import { hasUnlabelled } from '../../data/rows/unlabelled.ts'
+import { columnOf, mapped } from '../../data/rows/views.ts'
 import { withoutColumn } from '../../data/rows/without-column.ts'
 import { holdOutGroups, placeOf } from '../model-selection/hold-out.ts'
 import { parseSplit } from '../model-selection/split-rule.ts'
@@ -19,20 +19,18 @@ import { Ranker } from './ranker.ts'
 
 export function rankingPlace(table: Dataset, options: WorkflowOptions): RowPlace {
   const { within = qid, seed = 1 } = options
-  const { rows: given, queries } = separateQueries(table, options.within)
+  const { rows: given, count, groups, names } = separateQueries(table, options.within)
   const rows = withGrades(given)
-  const count = queries.values.length
   if (count < 2 || count === rows.rows) {
     const got = count < 2 ? 'one query' : 'another query in each row'
     throw new DataError(faultText(`ranking: ${within} does not group the rows`, 'several queries with several rows', got, 'check --within'))
   }
   const rule = { kind: 'by', column: within, share: parseSplit(options.split, options.test).share } as const
-  const groups = { dtype: 'float64', shape: [rows.rows], values: Float64Array.from(queries.codes) } as const
   return {
     ...rowsHere(rows, options),
     table,
     divide: () => withSerialNumbers({ rule, ...holdOutGroups(rows, groups, within, Math.ceil(rule.share * rows.rows), seed) }),
-    judge: (workflow, { scored }) => judgeRanking(workflow, scored, table, queries.values),
+    judge: (workflow, { scored }) => judgeRanking(workflow, scored, table, names),
     complete: (regressor) => Ranker.of(regressor, within),
   }
 }
@@ -46,6 +44,7 @@ function withGrades(table: Dataset): Dataset {
       faultText(`ranking: ${table.name} has no grades`, 'one number for each row', got, 'name their column as the target'),
     )
   }
+  if (hasUnlabelled(table)) throw new DataError(`ranking: some rows of ${table.name} have no grade (read it with unlabelled: 'drop')`)
   if (!classes) return table
   const grades = { kind: 'lookup', table: classes.map(Number) } as const
   return changeDataset(table, {
@@ -56,12 +55,29 @@ function withGrades(table: Dataset): Dataset {
   })
 }
 
-function separateQueries(table: Dataset, within: string | undefined): { readonly rows: Dataset; readonly queries: Queries } {
+interface Separated {
+  readonly rows: Dataset
+  readonly count: number
+  /** The query of each row. A column of a large table stays with the workers. */
+  readonly groups: Tensor<'float64'>
+  /** The name of each value of `groups`. It is empty if the values are the names. */
+  readonly names: readonly string[]
+}
+
+function separateQueries(table: Dataset, within: string | undefined): Separated {
   const name = within ?? qid
   const queries = name === qid ? libsvmQueries(table) : undefined
-  if (queries) return { rows: changeDataset(table, {}), queries }
+  if (queries) {
+    const groups = { dtype: 'float64', shape: [table.rows], values: Float64Array.from(queries.codes) } as const
+    return { rows: changeDataset(table, {}), count: queries.values.length, groups, names: queries.values }
+  }
   if (within === undefined)
     throw new ConfigError(`ranking: ${table.name} has no queries — expected qid in a LIBSVM file, or a column (name it with --within)`)
   const column = placeOf(table, name, 'within')
-  return { rows: withoutColumn(table, column), queries: queriesInColumn(table, column, name) }
+  return {
+    rows: withoutColumn(table, column),
+    count: queriesInColumn(table, column, name).values.length,
+    groups: columnOf(table.features, column),
+    names: table.categories?.[column] ?? [],
+  }
 }
