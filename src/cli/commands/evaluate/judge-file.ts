@@ -70,7 +70,7 @@ export async function judgeFile(
 ): Promise<Findings & Pick<PrintedNotes, 'notes'> & { scores: Scores }> {
   const { answerer } = opened
   const { rules } = truth
-  const model = opened.kind === 'stream' || opened.kind === 'forecaster' ? undefined : opened.model
+  const model = opened.kind === 'stream' || opened.kind === 'forecaster' || opened.kind === 'links' ? undefined : opened.model
   const sample = sampleOf(charted, rules)
   const pieces = features.map((block) => estimatorRows(receivedBlock(block, answerer.inputs), answerer.inputs) as Dataset).filter(isTable)
   const own = [
@@ -96,7 +96,7 @@ export async function judgeFile(
   return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers: await driversOf(model, rows, importances, verdict) }
 }
 
-function trainingFileWarnings(source: string, file: string, { rows }: Scores): Warning[] {
+export function trainingFileWarnings(source: string, file: string, { rows }: Pick<Scores, 'rows'>): Warning[] {
   const trained = readProfile(source)?.table
   if (trained?.name !== basename(file) || trained.rows !== rows) return []
   const message = `${trained.name} has the name and the number of rows of the training file. If the model has seen these rows, the score is too good.`

@@ -3,7 +3,7 @@ import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
-import { type Opened, openAnswerer, openNetwork } from '../../../estimators/predict/open-answerer.ts'
+import { type Opened, openAnswerer, openNetwork, rankerOf } from '../../../estimators/predict/open-answerer.ts'
 import type { AnswerOptions } from '../../../nn/inference/answerer.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { reworded } from '../../terminal/failure.ts'
@@ -39,6 +39,7 @@ export async function openWithFlags(from: string, flags: ModelFlags, output: Out
   const opened = isPretrained(from)
     ? await openNetwork(await openPretrained(from, present({ maxTokens, imageSize }), output), options)
     : await openAnswerer('predict', findModelToUse('predict', from), options)
+  if (opened.kind === 'links') refuseForLinks(flags.typed, file === undefined ? ['top'] : [])
   requireFit(opened, flags)
   return opened
 }
@@ -55,6 +56,13 @@ export function answerOptionsOf(opened: Opened, flags: ModelFlags, signal?: Abor
 const isPretrainedNetwork = ({ kind, model }: Opened): boolean => kind === 'network' && model.origin !== undefined
 
 const numberFlags = ['scale', 'shift', 'decimal', 'missingValues', 'indexBase', 'dates']
+
+/** @throws {ConfigError} if the user typed a flag that only models of tables or texts have, or one of `more` */
+export function refuseForLinks(typed: readonly string[], more: readonly string[] = []): void {
+  const ofTables = ['keep', 'target', 'delimiter', 'headerRow', ...numberFlags]
+  const names = [...ofTables, ...textFlags, 'keepAll', 'values', 'batchSize', ...more]
+  refuseFlags({ typed }, names, 'LinkPredictor', 'a model of a table or of texts', 'one that scores pairs of nodes')
+}
 
 function requireFit(opened: Opened, flags: ModelFlags): void {
   const { name, inputs, task, classes, givesOnlyBest } = opened.answerer
@@ -80,6 +88,7 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
   if (!classes && isPretrainedNetwork(opened)) refuse(['top'], 'a classifier', 'a model without classes')
   if (!classes && opened.kind === 'network' && opened.model.table.policy) refuse(['top'], 'discrete actions', 'continuous ones')
   if (opened.kind === 'network' && opened.model.table.labels) refuse(['top'], 'one class for each row', 'several labels')
+  if (rankerOf(opened)) refuse(['top', 'values'], 'a classifier', 'a ranking')
   const { top } = flags
   if (givesOnlyBest && top > 1)
     throw new ConfigError(`predict: the model of a stream gives only its best class — expected --top 1, got ${top}`)
@@ -88,7 +97,13 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
 }
 
 /** @throws {ConfigError} if the user typed one of the flags `names`, which need the `expected` kind of model */
-function refuseFlags({ typed }: ModelFlags, names: readonly string[], model: string, expected: string, got = 'another model'): void {
+function refuseFlags(
+  { typed }: Pick<ModelFlags, 'typed'>,
+  names: readonly string[],
+  model: string,
+  expected: string,
+  got = 'another model',
+): void {
   const name = names.find((each) => typed.includes(each))
   if (name === undefined) return
   const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'

@@ -16,11 +16,15 @@ import { type Encoded, encodeAnswers } from './encode-task.ts'
 import { type Keeping, withCopiedCells, withKeptTexts } from './input-columns.ts'
 import type { RowJob } from './row-job.ts'
 import { openSources, type Source } from './sources.ts'
+import { rankedAnswers, skippingQueries } from '../../ranking/rank-files.ts'
+import { rankerOf } from '../open-answerer.ts'
 
 export interface Writing extends Keeping, AnswerShape {
   /** Texts to predict instead of files. */
   readonly input?: readonly string[] | undefined
   readonly isShown?: boolean
+  /** For a model of links: the number of links to suggest for each node of the files. */
+  readonly topLinks?: number | undefined
 }
 
 export type AnswerSink = TableFile | PartFolder
@@ -51,22 +55,23 @@ function wouldJoin(folder: string, input: string): boolean {
 export async function* encodedAnswers(job: RowJob, files: readonly string[], how: Writing, sink?: AnswerSink): AsyncGenerator<Encoded> {
   const { answerer, kind, model } = job.opened
   const { input, keep, keepAll = false, top = 1, probabilityOf, keepsDigits, isShown } = how
+  const place = sink instanceof PartFolder ? sink.place : undefined
+  const encoding = { top, probabilityOf, keepsDigits, isShown, form: sink?.form, place, renames: false }
+  if (kind === 'links') return yield* (await import('../../links/link-files.ts')).linkAnswers(job, files, how, encoding)
   const hasTypes = sink !== undefined && isTyped(sink.form)
   const keepsFolders = keep !== undefined && (await folderKeysOf(files, keep)).some((key) => keep.includes(key))
   const hasColumns =
     answerer.inputs.kind !== 'files' || (await (await import('../media-blocks.ts')).areTables(files, answerer.inputs.media, how))
   const copies = hasColumns && (keepAll || keepsFolders || (keep !== undefined && hasTypes))
   const outputs = kind === 'network' ? elementsPerSample(outputNamed(model.model.graph, 'output').shape) : 2 * top
-  const bare = await openSources(files, job.opened, how, job.context, outputs)
+  const ranker = rankerOf(job.opened)
+  const bare = await openSources(files, job.opened, ranker ? skippingQueries(how, ranker.within) : how, job.context, outputs)
   const sources: Source[] = copies ? await withCopiedCells(job, bare, how, hasTypes) : []
   if (!copies) for (const source of bare) sources.push(await withKeptTexts(job, source, how))
   if (input) sources.push({ path: '', blocks: () => [{ block: { rows: input.length, values: input } }] })
-  const place = sink instanceof PartFolder ? sink.place : undefined
-  yield* job.answer(
-    encodeAnswers,
-    { top, probabilityOf, keepsDigits, isShown, form: sink?.form, place, renames: copies && !!sink },
-    sources,
-  )
+  yield* ranker
+    ? rankedAnswers(job, sources, ranker.within, how)
+    : job.answer(encodeAnswers, { ...encoding, renames: copies && !!sink }, sources)
   if (job.rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)
 }
