@@ -92,7 +92,7 @@ describe('spoken words', () => {
 
 it('writes transcripts in a script, also of a recording that is longer than all before', { ...slow, timeout: 120_000 }, async () => {
   const files = await data.readCollection(writeRecordings(at('sentences'), 100, { mostWords: 3 }), { task: 'text' })
-  const { model, summary } = await runWorkload(files, { until: { steps: 200 }, workers: 2 })
+  const { model, summary } = await runWorkload(files, { until: { steps: 400 }, workers: 2 })
   expect(summary.score).toMatchObject({ name: 'wordErrorRate', value: 0 })
   const text = 'ab cad db db ab cad cad'
   expect(await model.predictRows(write(at('long.wav'), wav(tones(text))))).toEqual([{ prediction: text }])

@@ -67,12 +67,12 @@ def moved(image, target, stride, blank, signs=1):
 
 
 class Speech:
-    batch, letters, frames = 16, ' abcd', 176
+    batch, letters, frames = 8, ' abcd', 176
 
     def __init__(self):
         self.rows = list(csv.DictReader(open(folder / 'list.csv')))
         blocks = [Residual(unit(64, 64, (1, 5), dilation=(1, gap), padding=(0, 2 * gap))) for gap in (1, 2, 4, 8)]
-        start = [unit(1, 16, 3, stride=2, padding=1), unit(16, 32, 3, stride=(2, 1), padding=1), unit(32, 64, (10, 1))]
+        start = [unit(1, 16, (3, 5), stride=(2, 3), padding=(1, 2)), unit(16, 32, 3, stride=(2, 1), padding=1), unit(32, 64, (10, 1))]
         self.model = nn.Sequential(*start, *blocks, nn.Dropout(0.1), nn.Conv2d(64, 6, 1))
         corners = 700 * (10 ** (np.linspace(31.75, 2840, 42) / 2595) - 1) * 512 / 16000
         self.filters = torch.tensor(np.array([np.interp(range(257), corners[at : at + 3], [0, 1, 0]) for at in range(40)])).float()

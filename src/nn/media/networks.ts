@@ -9,10 +9,10 @@ import { pixelHead } from './pixel-head.ts'
 
 /** Each body returns its features at one or more resolutions, with the coarsest last. */
 const bodies: Readonly<Record<InputName, (x: Tensor) => Tensor[]>> = {
-  /** The bands become channels, so the result is `[batch, channels, 1, frames / 2]`. Each step hears about 1.3 s. */
+  /** The bands become channels, so the result is `[batch, channels, 1, frames / 3]`. Each step hears about 1.9 s. */
   audio(frames) {
     const width = 64
-    const first = convNorm(frames, 16, 3, { stride: 2, padding: 1 })
+    const first = convNorm(frames, 16, [3, 5], { stride: [2, 3], padding: [1, 2] })
     const second = convNorm(first, 32, 3, { stride: [2, 1], padding: 1 })
     let h = convNorm(second, width, [Number(second.shape[2]), 1])
     for (const spacing of [1, 2, 4, 8]) h = add(h, convNorm(h, width, [1, 5], { dilation: [1, spacing], padding: [0, 2 * spacing] }))
