@@ -93,6 +93,7 @@ function writeRankingsAndGraphs(): void {
   const edges = Array.from({ length: 120 }, (_, i) => [i % 40, (i + 1 + Math.floor(i / 40)) % 40])
   writeFileSync('edges.csv', `source,target\nada,1\nbob,2\n${edges.join('\n')}\n`)
   for (const name of ['later-edges', 'node-pairs']) writeFileSync(`${name}.csv`, 'source,target\nada,bob\n1,5\n')
+  writeFileSync('nodes.csv', `id,club\n${Array.from({ length: 40 }, (_, i) => [i, i < 20 ? 'chess' : 'golf']).join('\n')}\n`)
   writeFileSync('users.csv', 'name\nada\nbob\n')
 }
 

@@ -96,6 +96,12 @@ const rows = {
     doc: 'your table: a file such as my.csv, an address, - for standard input, or a folder with one subfolder of images per class',
     parse: String,
   },
+  edges: {
+    path: { kind: 'table', keepsAddress: true },
+    value: 'file',
+    doc: 'list of edges between the rows of --data, whose column id or first column names the nodes',
+    parse: String,
+  },
   target: { value: 'column', doc: 'column to predict: name, or number from 0 (default: the last column)', parse: String },
   task: {
     value: 'classes|values',

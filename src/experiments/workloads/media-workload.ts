@@ -62,7 +62,7 @@ function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: Medi
   const network = withFrozen(withHead(chosen, data, options), freeze)
   const { batchRows, epochs, flops, learningRates, weightDecay, warmupSteps } = defaults
   const affordable = Math.floor(flops / (3 * network.model.flopsPerSample * data.rows))
-  const globalBatchSize = Math.min(data.rows, batchRows[chosen.input.kind])
+  const globalBatchSize = Math.min(data.rows, batchRows)
   const enough = Math.ceil((defaults.steps * globalBatchSize) / data.rows)
   const augmentation = augment && !hasRounds(system) && augmentationOf(chosen)
   const learningRate = !given || freeze.includes('body') ? learningRates.new : learningRates.given

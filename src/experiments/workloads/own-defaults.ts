@@ -72,6 +72,16 @@ export const ownDefaults = {
     /** The most rows that are held out. */
     testRows: 1000,
   },
+  /** The network for the classes of a graph's nodes, and its training with AdamW. */
+  nodes: {
+    model: 'mlp:128',
+    dropout: 0.5,
+    learningRate: 0.01,
+    weightDecay: 0.1,
+    batchRows: 128,
+    steps: 600,
+    epochs: { least: 5, most: 100 },
+  },
   /** The network for recordings, images and clips, and its training with AdamW. */
   media: {
     name: 'media-cnn',
@@ -79,9 +89,9 @@ export const ownDefaults = {
     learningRates: { new: 0.005, given: 0.001 },
     weightDecay: 0.05,
     warmupSteps: 30,
-    batchRows: { audio: 16, image: 8, video: 8 },
+    batchRows: 8,
     /** A run ends after this many steps or floating-point operations, as long as the number of epochs stays within `epochs`. */
-    steps: 2000,
+    steps: 4000,
     flops: 3e12,
     epochs: { least: 8, most: 100 },
   },

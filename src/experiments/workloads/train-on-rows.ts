@@ -15,11 +15,14 @@ import { resumesOlderRun } from '../../run/launch/same-rows.ts'
 import { olderModel } from '../../run/prepare/older-model.ts'
 import { pairColumns, translatorWorkload } from './translator.ts'
 import type { Model } from '../../nn/model.ts'
+import { nodeWorkload } from './node-workload.ts'
 
 /** Options of `runWorkload` for your own dataset. */
 export interface RowsOptions extends FineTuning {
   /** A model as for `train`, or `mlp:64,32`, `cnn`, `transformer-seq2seq` or `mlp-bins` (default). A trained model is fine-tuned. */
   readonly model?: string | TrainSpec['model']
+  /** The result of `data.readEdges`. The rows are then the nodes of this graph, and the model learns their classes. */
+  readonly edges?: Dataset
 }
 
 /** Options of `runWorkload` for a collection of files. */
@@ -40,7 +43,7 @@ export const patterns = { expected: "a list of patterns, such as ['body']", fits
  */
 export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: RunOptions = {}): Promise<[TrainRun, Dataset?]> {
   using _warnings = warningScope()
-  const { model: chosen, adapt, freeze, ...others } = options
+  const { edges, model: chosen = edges && ownDefaults.nodes.model, adapt, freeze, ...others } = options
   const { system: named = automatic, seed, rows: most = all.rows } = others
   const system = named === automatic ? undefined : findSystem(named)
   const model = (await olderModel(chosen, others)) ?? chosen ?? defaultModelFor(system, others.train?.optimizer?.kind)
@@ -59,11 +62,13 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const id = run.workload ?? workloadName(name, all.name)
   // A run of tutti 0.4.0 or older knew only running text.
   const findsNoAnswers = resumesOlderRun(others.resume)
-  const { workload, data } = isTranslator
-    ? translatorWorkload(rows, pairColumns(rows), id, others)
-    : isTrained
-      ? fineTuningWorkload(rows, model, id, { ...options, findsNoAnswers })
-      : tableWorkload(rows, { id, model, seed, system, loss: others.train?.loss })
+  function workloadOf() {
+    if (edges) return nodeWorkload(rows, edges, id, { ...others, model })
+    if (isTranslator) return translatorWorkload(rows, pairColumns(rows), id, others)
+    if (isTrained) return fineTuningWorkload(rows, model, id, { ...options, findsNoAnswers })
+    return tableWorkload(rows, { id, model, seed, system, loss: others.train?.loss })
+  }
+  const { workload, data } = workloadOf()
   const trained = await train(trainSpec(workload, others, data), { ...run, workload: id })
   return isTrained || isTranslator ? [trained] : [trained, data]
 }

@@ -24,12 +24,13 @@ const noCheck: WorkloadCheck = () => Promise.resolve()
 
 /** The flags that apply only with `--data`. */
 export const ownOptions = [
-  ...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss', 'augment'].includes(name)),
+  ...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss', 'augment', 'edges'].includes(name)),
   ...readingOptions,
 ]
 
 /** The model for `--data` without `--model`. */
 export async function defaultModelOf(settings: RunSettings, system?: AnySystem): Promise<string> {
+  if (settings.edges !== undefined) return ownDefaults.nodes.model
   if (await hasCollection(settings)) return ownDefaults.media.name
   return isTextTask(settings) ? ownDefaults.translator.name : defaultModelFor(system, settings.optimizer)
 }
@@ -44,6 +45,7 @@ export async function loadListed(workload: Workload, { rows }: RunSettings, outp
 
 /** Reads the file of `--data`, and makes a workload from it and `--model`. */
 export async function loadOwn(settings: RunSettings, system: AnySystem | undefined, output: Output, check = noCheck): Promise<Loaded> {
+  if (settings.edges !== undefined) return (await import('./load-nodes.ts')).loadNodes(settings, system, output)
   if (isTrained(settings.model)) return loadFineTuning(settings, system, output)
   if (settings.model === ownDefaults.media.name) return loadCollection(settings, system, output)
   const own = isModuleFile(settings.model ?? '') && (await hasCollection(settings)) ? await modelOf(settings.model) : undefined

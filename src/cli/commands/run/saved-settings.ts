@@ -22,13 +22,14 @@ export function hasSettings(dir: string, settings: RunSettings): boolean {
 }
 
 function textOf(settings: RunSettings): string {
-  const { system, data, model, environment, hostsFrom } = settings
+  const { system, data, edges, model, environment, hostsFrom } = settings
   return settingsText({
     ...(data !== undefined && { isLegacy: false, isUntyped: false }),
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
     ...(data === undefined || 'group' in settings ? {} : { data: portableSource(data) }),
+    ...(edges !== undefined && { edges: portableSource(edges) }),
     ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
     ...(environment !== undefined && isModuleFile(environment) ? { environment: resolve(environment) } : {}),
   })

@@ -1,0 +1,40 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { data, loadModel, runWorkload } from '../../dist/index.js'
+import { rng } from '../../src/base/rng.ts'
+import { upTo } from '../../src/base/up-to.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { tutti } from './run-command.ts'
+
+const folder = tempFolder('nodes')
+const random = rng(1)
+const clubs = ['chess', 'golf', 'judo']
+/** Each of 300 people knows four others of the same club. */
+const pairs = upTo(1200).map((at) => [at % 300, (at + 3 * (1 + random.integer(99))) % 300])
+
+it('finds the classes of nodes that have none, also after a resume', async () => {
+  const [nodes, edges, out] = ['nodes.csv', 'edges.csv', 'run'].map((name) => join(folder, name)) as [string, string, string]
+  writeFileSync(
+    nodes,
+    `age,id,club\n${upTo(290)
+      .map((node) => [20 + (node % 7), node, node < 3 ? '' : clubs[node % 3]])
+      .join('\n')}\n`,
+  )
+  writeFileSync(edges, `from,to\n${pairs.join('\n')}\n`)
+  expect(await tutti('run', '--data', nodes, '--edges', edges, '--steps', '20', '--out', out)).toMatchObject({ exitCode: 0 })
+  expect(JSON.parse((await tutti('run', '--resume', out, '--steps', '60', '--json')).stdout).score.value).toBe(1)
+  expect((await tutti('predict', out, nodes, '--keep', 'id')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
+  await using model = loadModel(out)
+  const notes: string[] = []
+  const [known] = await model.predictRows([{ id: 299 }, { id: 'new' }], { onNote: (text) => notes.push(text) })
+  expect([known!.prediction, notes.length]).toEqual(['judo', 1])
+})
+
+it('scores at chance if the edges say nothing, although every node has two rows', slow, async () => {
+  const rows = upTo(300).map((id) => ({ id, coin: random.integer(2) ? 'heads' : 'tails' }))
+  const [train] = data.split(data.fromRecords([...rows, ...rows], { target: 'coin' }), { test: 0.6 })
+  const { summary } = await runWorkload(train, { edges: await data.readEdges(pairs), workers: 2 })
+  expect(summary.finalMetric).toBeLessThan(0.65)
+})
