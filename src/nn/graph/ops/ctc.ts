@@ -7,12 +7,10 @@ import { DTypeError } from '../../../base/errors.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { TensorType } from '../graph.ts'
 import type { NoAttributes } from './attributes.ts'
+import { CtcPaths, never } from './ctc-paths.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireRank, requireSameShape } from './require-shape.ts'
-import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
-
-/** Stands for the logarithm of 0, because infinity would give NaN. */
-const never = -1e30
+import { float32, type LowerContext, type OpRule } from './rule.ts'
 
 function requireInputs([scores, target]: readonly TensorType[], layer: string): TensorType {
   requireFloat([scores], layer)
@@ -37,7 +35,7 @@ export const ctc: OpRule<NoAttributes> = {
     const { total, sign } = forwardPass(context)
     return context.emit('Mul', [total, sign])
   },
-  evaluate: ({ inputs }) => Float64Array.from(upTo(inputs[0].shape[0]), (row) => reference(inputs, row).loss),
+  evaluate: ({ inputs: [{ data, shape }, letters] }) => new CtcPaths(data, letters.data, shape).losses(new Float64Array(shape[0])),
 }
 
 /** The gradient of {@link ctc}: minus the share of the paths that have a class at a step. */
@@ -54,7 +52,7 @@ export const ctcGradient: OpRule<NoAttributes> = {
     const shares = emit('Softmax', [emit('Transpose', [both], { perm: [2, 0, 1] })], { axis: 2 })
     return emit('Mul', [emit('MatMul', [shares, states.oneHot]), emit('Unsqueeze', [sign, integers([1, 2])])])
   },
-  evaluate: ({ inputs }) => Float64Array.from(upTo(inputs[0].shape[0]).flatMap((row) => reference(inputs, row).gradient)),
+  evaluate: ({ inputs: [{ data, shape }, letters] }) => new CtcPaths(data, letters.data, shape).gradients(new Float64Array(data.length)),
 }
 
 type Context = LowerContext<NoAttributes>
@@ -107,33 +105,4 @@ function forwardPass(context: Context) {
     const total = emit('ReduceLogSumExp', [emit('Add', [alphas.at(-1)!, states.isEnd])], { axes: [0, 1], keepdims: 0 })
     return { states, alphas, total, sign: emit('Where', [emit('Greater', [total, scalar(never / 2)]), scalar(-1), scalar(0)]) }
   })
-}
-
-function logSum(terms: readonly number[]): number {
-  const most = Math.max(...terms)
-  return most + Math.log(terms.reduce((sum, term) => sum + Math.exp(term - most), 0))
-}
-
-function reference([scores, target]: readonly ReferenceTensor[], row: number): { loss: number; gradient: number[] } {
-  const [, steps, classes] = scores.shape
-  const letters = [...target.data.subarray(row * target.shape[1], (row + 1) * target.shape[1]), 0]
-  const labels = [0, ...letters.slice(0, letters.indexOf(0)).flatMap((letter) => [letter, 0])]
-  const scoreAt = (step: number, label: number): number => scores.data[(row * steps + step) * classes + label]
-  function pathsOf(times: readonly number[], own: readonly number[]): number[][] {
-    let paths = own.map((_, state): number => (state === 0 ? 0 : never))
-    return times.map((step) => {
-      const sourcesOf = (state: number) => paths.slice(Math.max(0, state - (own[state] === own[state - 2] ? 1 : 2)), state + 1)
-      paths = own.map((label, state) => logSum(sourcesOf(state)) + scoreAt(step, label))
-      return paths
-    })
-  }
-  const alphas = pathsOf(upTo(steps), labels)
-  const betas = pathsOf(upTo(steps).reverse(), labels.toReversed()).reverse()
-  const total = logSum(alphas[steps - 1].slice(-2))
-  const gradient = new Array<number>(steps * classes).fill(0)
-  if (total < never / 2) return { loss: 0, gradient }
-  for (const step of upTo(steps))
-    for (const [state, label] of labels.entries())
-      gradient[step * classes + label] -= Math.exp(alphas[step][state] + betas[step].at(-1 - state)! - scoreAt(step, label) - total)
-  return { loss: -total, gradient }
 }

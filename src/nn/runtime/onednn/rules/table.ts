@@ -6,6 +6,7 @@ import { batchNorm, batchNormReductions, batchNormTrain, batchStatistics } from 
 import { conv, convFilterGradient, convInputGradient } from './conv.ts'
 import { activations, add, div, dropout, mul, scale, sub } from './elementwise.ts'
 import { softmaxCrossEntropy, softmaxCrossEntropyGradient } from './cross-entropy.ts'
+import { ctc, ctcGradient } from './ctc.ts'
 import { gru, gruRecurrentGradient } from './gru.ts'
 import { layerNorm, layerNormGradient } from './layer-norm.ts'
 import { lstm, lstmGradient } from './lstm.ts'
@@ -48,6 +49,8 @@ export const dnnRules: DnnRules = {
   softmaxGradient,
   softmaxCrossEntropy,
   softmaxCrossEntropyGradient,
+  ctc,
+  ctcGradient,
   reduceSum,
   ...activations,
   scale,
