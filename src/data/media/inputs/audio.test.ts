@@ -6,6 +6,7 @@ import { audio } from './audio.ts'
 import type { Fitting } from './input-kind.ts'
 import { resample } from './resample.ts'
 import { readWav } from './wav.ts'
+import { powerSpectrum } from './power-spectrum.ts'
 
 const partsOf = async (file: Uint8Array, fitting: Fitting = 'loudest') =>
   (await audio.decoder({ kind: 'audio', rate: 8000, bands: 40, length: 32 }, fitting)(file, 'x.wav')).parts
@@ -67,4 +68,11 @@ describe('WAV files', () => {
       }),
     )
   })
+})
+
+it('has the power of the plain Fourier sums', () => {
+  const frame = Float64Array.from({ length: 32 }, (_, at) => Math.sin(at ** 2))
+  const sum = (wave: typeof Math.sin, bin: number) => frame.reduce((total, x, at) => total + x * wave((Math.PI * bin * at) / 16), 0)
+  const expected = Array.from({ length: 17 }, (_, bin) => expect.closeTo(sum(Math.sin, bin) ** 2 + sum(Math.cos, bin) ** 2, 9))
+  expect([...powerSpectrum(32)(frame)]).toEqual(expected)
 })

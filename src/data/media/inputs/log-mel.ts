@@ -1,4 +1,5 @@
 /** Log-mel spectrograms. Saved models depend on every constant here. */
+import { powerSpectrum } from './power-spectrum.ts'
 
 export const framesPerSecond = 100
 const windowSeconds = 0.025
@@ -70,32 +71,4 @@ function melFilters(rate: number, size: number, bands: number): Filter[] {
     const weightOf = (bin: number): number => Math.min((bin - left) / (top - left), (right - bin) / (right - top))
     return { first, weights: Float64Array.from({ length: Math.floor(right) + 1 - first }, (_, at) => weightOf(first + at)) }
   })
-}
-
-/** The fast Fourier transform of Cooley and Tukey. `size` is a power of two, and each call overwrites the last result. */
-function powerSpectrum(size: number): (frame: Float64Array) => Float64Array {
-  const cosines = Float64Array.from({ length: size / 2 }, (_, at) => Math.cos((2 * Math.PI * at) / size))
-  const sines = Float64Array.from({ length: size / 2 }, (_, at) => -Math.sin((2 * Math.PI * at) / size))
-  const reversed = new Int32Array(size)
-  for (let at = 1; at < size; at++) reversed[at] = (reversed[at >> 1] >> 1) | (at & 1 ? size >> 1 : 0)
-  const [real, imaginary] = [new Float64Array(size), new Float64Array(size)]
-  return (frame) => {
-    for (let at = 0; at < size; at++) real[at] = frame[reversed[at]]
-    imaginary.fill(0)
-    for (let half = 1, step = size >> 1; half < size; half <<= 1, step >>= 1)
-      for (let k = 0; k < half; k++) {
-        const cosine = cosines[k * step]
-        const sine = sines[k * step]
-        for (let a = k, b = k + half; a < size; a += 2 * half, b += 2 * half) {
-          const x = real[b] * cosine - imaginary[b] * sine
-          const y = real[b] * sine + imaginary[b] * cosine
-          real[b] = real[a] - x
-          imaginary[b] = imaginary[a] - y
-          real[a] += x
-          imaginary[a] += y
-        }
-      }
-    for (let at = 0; at <= size >> 1; at++) real[at] = real[at] * real[at] + imaginary[at] * imaginary[at]
-    return real
-  }
 }

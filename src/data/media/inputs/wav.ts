@@ -47,7 +47,7 @@ export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
       if (rate < rates.least || rate > rates.most) throw damaged(`${rates.least} to ${rates.most} samples per second`, String(rate))
       if (size < unknownSize && size > left + sparedBytes) throw damaged(`${size} bytes of samples`, String(left))
       const samples = mixed(view, start, Math.min(size || left, left), format)
-      if (!samples.every(Number.isFinite)) throw damaged('finite samples', 'NaN or infinity')
+      if (format.sampleBytes >= 4 && !samples.every(Number.isFinite)) throw damaged('finite samples', 'NaN or infinity')
       return { samples, rate }
     }
     start += 8 + size + (size % 2)
