@@ -63,6 +63,12 @@ describe('spoken words', () => {
     },
   )
 
+  it('are learned by federated clients, and explained', slow, async () => {
+    const { score } = await result('run --data @words --system fl-fedavg --set clients=2 --steps 10 --out @of-clients')
+    expect(score.value).toBeGreaterThan(0.8)
+    expect((await command('explain @of-words @new/x.wav')).stdout).toContain('cad')
+  })
+
   it('stay texts with --text', slow, async () => {
     expect(await result('run --data @words/list.csv --text path --steps 1 --out @of-paths')).toMatchObject({ workload: 'mlp-bins/list' })
   })
@@ -120,7 +126,7 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
   })
 
   it('get masks with the values of training', async () => {
-    expect((await result('run --data @photos --steps 120 --out @of-masks')).score.value).toBeGreaterThan(0.85)
+    expect((await result('run --data @photos/masks.csv --steps 120 --out @of-masks')).score.value).toBeGreaterThan(0.85)
     await result('predict @of-masks @photos/images/0.jpg -o @masks/')
     const [found, truth] = await Promise.all(
       ['masks/0.predicted.png', 'photos/masks/0.png'].map((name) => sharp(at(name)).raw().toBuffer()),

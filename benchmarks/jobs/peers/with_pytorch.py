@@ -67,13 +67,14 @@ def moved(image, target, stride, blank, signs=1):
 
 
 class Speech:
-    batch, letters, frames = 8, ' abcd', 176
+    batch, letters, frames = 8, ' abcd', 144
 
     def __init__(self):
         self.rows = list(csv.DictReader(open(folder / 'list.csv')))
         blocks = [Residual(unit(64, 64, (1, 5), dilation=(1, gap), padding=(0, 2 * gap))) for gap in (1, 2, 4, 8)]
         start = [unit(1, 16, (3, 5), stride=(2, 3), padding=(1, 2)), unit(16, 32, 3, stride=(2, 1), padding=1), unit(32, 64, (10, 1))]
         self.model = nn.Sequential(*start, *blocks, nn.Dropout(0.1), nn.Conv2d(64, 6, 1))
+        self.model[-1].bias.data[0] = 3
         corners = 700 * (10 ** (np.linspace(31.75, 2840, 42) / 2595) - 1) * 512 / 16000
         self.filters = torch.tensor(np.array([np.interp(range(257), corners[at : at + 3], [0, 1, 0]) for at in range(40)])).float()
         self.window = torch.hann_window(400)
@@ -81,7 +82,8 @@ class Speech:
     def read(self, row):
         with wave.open(str(folder / row['path'])) as file:
             samples = torch.from_numpy(np.frombuffer(file.readframes(file.getnframes()), np.int16) / np.float32(32768))
-        levels = 10 * (self.filters @ torch.stft(samples, 512, 160, 400, self.window, return_complex=True).abs() ** 2).log10()
+        hop = max(160, len(samples) // self.frames + 1)
+        levels = 10 * (self.filters @ torch.stft(samples, 512, hop, 400, self.window, return_complex=True).abs() ** 2).log10()
         return F.pad((1 + (levels - levels.max()) / 70).clamp(0), (0, self.frames - levels.shape[1]))[None]
 
     def __getitem__(self, row):

@@ -324,7 +324,11 @@ export function refuseForListed(where: string, settings: Settings, options = rea
 
 /** Options of `tutti run`. */
 export const runOptions: readonly RunOption[] = [
-  ...tableOf('What to run:', { ...rows, task: taskOfRun }),
+  ...tableOf('What to run:', {
+    ...rows,
+    data: { ...rows.data, doc: `${rows.data.doc}; also recordings, clips, masks or boxes, as below` },
+    task: taskOfRun,
+  }),
   ...tableOf('Fine-tuning:', fineTuning),
   ...readingOptions,
   ...tableOf('Workers and fabric:', spreading),

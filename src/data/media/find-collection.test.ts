@@ -40,6 +40,17 @@ describe('a table of paths', () => {
     await expect(open(folder, 'list.csv')).rejects.toThrow(/^data: list.csv line 4: .*b\/1.wav: cannot be opened/)
   })
 
+  it('takes the folder of its set, and never guesses between others', async () => {
+    const list = 'path,a,b,word\n1.wav,1,2,x\n'
+    const folder = folderWith('train/1.wav valid/1.wav', { 'val.csv': list, 'list.csv': list })
+    expect((await open(folder, 'val.csv')).rows).toEqual(['valid/1.wav x'])
+    await expect(open(folder, 'list.csv')).rejects.toThrow('several folders have its files')
+  })
+
+  it('reads NA as a missing label, and 7.0 as 7', async () => {
+    expect((await open(folderWith('1.wav', { 'a.csv': 'path,y\n1.wav,NA\n1.wav,7.0\n' }), 'a.csv')).rows).toEqual(['1.wav 7'])
+  })
+
   it('stays an ordinary table if the files are absent or ignored', async () => {
     const folder = folderWith('1.jpg', { 'a.csv': 'photo,rooms,price\n1.jpg,2,3\n', 'b.csv': 'photo,rooms,price\n2.jpg,2,3\n' })
     expect([await namesFiles(join(folder, 'a.csv'), { ignore: ['photo'] }), await namesFiles(join(folder, 'b.csv'), {})]).toEqual([
@@ -65,6 +76,18 @@ describe('folders', () => {
     expect((await open(folderWith('clips/1.wav', { 'metadata.csv': 'file_name,word\nclips/1.wav,no\n' }))).rows).toEqual(['clips/1.wav no'])
   })
 
+  it('may have a table in each set, but no file in two tables', async () => {
+    const list = 'file_name,word\nanna/1.wav,no\n'
+    const folder = folderWith('train/anna/1.wav test/anna/1.wav', { 'train/metadata.csv': list, 'test/metadata.csv': list })
+    expect(await open(folder)).toMatchObject({ rows: ['train/anna/1.wav no'], test: [{ label: 'no' }] })
+    write(join(folder, 'metadata.csv'), list.replace('anna', 'train/anna'))
+    await expect(open(folder)).rejects.toThrow('two lists have this file')
+  })
+
+  it('are no classes if their masks have other names than their images', async () => {
+    await expect(open(folderWith('images/a.jpg masks/b.png'))).rejects.toThrow('has the name of an image')
+  })
+
   it('may have a class named train', async () => {
     expect((await open(folderWith('dog/1.wav train/2.wav'))).rows).toEqual(['dog/1.wav dog', 'train/2.wav train'])
     expect((await open(folderWith('train/dog/1.wav train/train/2.wav test/train/3.wav'))).rows).toEqual([
@@ -74,7 +97,7 @@ describe('folders', () => {
   })
 
   it.each([
-    'images/1_image.png masks/1_mask.png',
+    'images/img_1.png masks/img_1_mask.png',
     'JPEGImages/1.jpg SegmentationClass/1.png',
     't1/train_images/1.jpg t1/train_masks/1.gif',
   ])('pair %s', async (files) => expect((await open(folderWith(files))).rows).toEqual([files]))

@@ -1,6 +1,6 @@
 /** Recognises the source of a collection. */
 import { statSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { filesFrom } from '../files/folder-entries.ts'
@@ -10,7 +10,7 @@ import { forWorkers } from './media-file.ts'
 import { findCocoFolders, looksLikeCoco, readCoco } from './sources/coco.ts'
 import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
 import { findPathTable } from './sources/path-table.ts'
-import { headOf, isFile, type ReadSource, type SourceOptions } from './sources/source.ts'
+import { headOf, isFile, joinLists, type ReadSource, setOfFolder, type SourceOptions } from './sources/source.ts'
 import { findYoloFolder, readYoloSettings, yamlFile } from './sources/yolo.ts'
 
 /** The paths in a binary table can only be seen by decoding it, which would delay every large table. */
@@ -60,14 +60,25 @@ async function findInFolder(folder: string, options: SourceOptions, isRequired: 
     .filter((file) => !file.includes('__MACOSX'))
   const input = options.known?.input ?? mostCommonInput(files)
   if (input === undefined || !files.some((file) => inputNameOf(file) === input)) return undefined
-  for (const find of input === 'image' && options.task !== 'classes' ? [findCocoFolders, findYoloFolder, findMaskFolders] : []) {
-    const found = await find(folder, files, options)
-    if (found) return found
-  }
-  if (input === 'image' && !isRequired) return undefined
-  // The folders of Hugging Face have their labels in such a table.
-  const table = files.find((file) => /^metadata\.(csv|jsonl)$/.test(file))
-  return (table && (await findPathTable(join(folder, table), options, false))) || classFolders(folder, files, input, options)
+  const marked = input === 'image' && options.task !== 'classes' && (await findBoxesOrMasks(folder, files, options))
+  if (marked) return marked
+  // Images that are in the folders of classes keep their own reader.
+  const imageFolders = new Set(files.filter(inputNameOf).map((file) => basename(dirname(file))))
+  if (input === 'image' && !isRequired && [...imageFolders].filter((name) => !setOfFolder(name)).length > 1) return undefined
+  // The folders of Hugging Face have their labels in such tables.
+  const tables = files.filter((file) => /^metadata\.(csv|jsonl)$/.test(basename(file)))
+  if (tables.length > 0 && (await findPathTable(join(folder, tables[0]), options, false)))
+    return () => joinLists(folder, tables, (table) => openCollection(table, options), options.note)
+  return input !== 'image' || isRequired ? classFolders(folder, files, input, options) : undefined
+}
+
+async function findBoxesOrMasks(folder: string, files: readonly string[], options: SourceOptions): Promise<ReadSource | undefined> {
+  const masks = findMaskFolders(folder, files, options)
+  if (masks && options.task === 'mask') return masks
+  const boxes = (await findCocoFolders(folder, files, options)) ?? findYoloFolder(folder, files, options)
+  if (boxes && masks && !options.task)
+    options.note(`${basename(folder)} has boxes and masks, and the model learns the boxes (for the masks, list them in a table)`)
+  return boxes ?? masks
 }
 
 const tableOptions = {

@@ -72,6 +72,6 @@ describe('images that are resized for a model', () => {
     await expect(resizedPixels(join(folder, 'text.jpg'), resize)).rejects.toThrow(/text\.jpg: the image cannot be read/)
     await expect(resizedPixels(join(folder, 'empty.jpg'), resize)).rejects.toThrow(/empty\.jpg: the image cannot be read/)
     await expect(resizedPixels(join(folder, 'none.jpg'), resize)).rejects.toThrow(/none\.jpg: cannot be opened .* no such file/)
-    await expect(resizedPixels(folder, resize)).rejects.toThrow('got a folder (read it with data.readFile')
+    await expect(resizedPixels(folder, resize)).rejects.toThrow('got a folder (list its files, or read images with data.readFile')
   })
 })

@@ -1,5 +1,5 @@
 import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
-import { type Collection, evenSample } from '../../data/media/collection.ts'
+import { allExamples, type Collection, evenSample } from '../../data/media/collection.ts'
 import { present } from '../../base/present.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -15,14 +15,20 @@ interface Holding {
 
 /** Holds out files by the rules for tables, unless the collection has its own test rows and `split` is not set. */
 export function holdOutFiles(collection: Collection, { split, seed, rows = Number.POSITIVE_INFINITY }: Holding): Collection {
-  const examples = evenSample(collection.examples, rows)
+  const examples = evenSample(split === undefined ? collection.examples : allExamples(collection), rows)
   if (collection.test && split === undefined) return { ...collection, examples }
-  const { train, test } = holdOut(standIn({ ...collection, examples }, split), present({ split, seed }))
+  const { test } = holdOut(standIn({ ...collection, examples }, split), present({ split, seed }))
   if (!test && split !== undefined)
     throw new ConfigError(`split: ${split} holds out none of the ${examples.length} rows — expected a share above 0%, and at least 5 rows`)
   const filesOf = ({ rows: length, features }: Dataset) =>
     Array.from({ length }, (_, row) => examples[features.values[row * features.shape[1]]])
-  return { ...collection, examples: filesOf(train), ...(test && { test: filesOf(test) }) }
+  if (!test) return { ...collection, examples }
+  // A file with several rows must not be both trained on and scored.
+  const heldOut = new Set(filesOf(test).map(({ path }) => path))
+  const rest = examples.filter(({ path }) => !heldOut.has(path))
+  if (rest.length === 0)
+    throw new ConfigError(`split: the rows of ${collection.name} repeat a few files — expected others to train on (add more files)`)
+  return { ...collection, examples: rest, test: examples.filter(({ path }) => heldOut.has(path)) }
 }
 
 /** A table with the number, the group and the class of each file. */

@@ -15,6 +15,15 @@ import { mediaNetwork } from '../../nn/media/networks.ts'
 import { withPixelHead } from '../../nn/media/pixel-head.ts'
 import { inputType, type Model } from '../../nn/model.ts'
 import { ownDefaults } from './own-defaults.ts'
+import { convUnit } from '../../nn/media/conv-unit.ts'
+import { hasRounds } from './own-workload.ts'
+import type { WorkloadOptions } from './workload.ts'
+
+export interface ModelChoice extends WorkloadOptions {
+  /** The network to train (default: a new one). */
+  readonly given?: TrainedModel | undefined
+  readonly imageSize?: number | undefined
+}
 
 export interface MediaModel {
   /** Its table says how it reads files. For classes and values, a given model may still need a new head. */
@@ -27,8 +36,7 @@ export interface MediaModel {
 export async function mediaModel(
   collection: Collection,
   found: Labels,
-  given: TrainedModel | undefined,
-  side?: number,
+  { given, imageSize: side, system }: ModelChoice,
 ): Promise<MediaModel> {
   if (side !== undefined && (given || collection.input === 'audio'))
     throw new ConfigError('run: the image size does not apply — expected images or clips, and a new network (leave it out)')
@@ -38,16 +46,23 @@ export async function mediaModel(
   const input = given ? inputOf(given, collection) : await kind.choose(collection, side)
   const known = given?.table.media?.target
   const isKnown = known?.kind === found.kind && found.classes.every((name) => known.classes.includes(name))
-  const labels = isKnown ? { ...found, ...present({ classes: known.classes, values: known.values }) } : found
+  const labels = isKnown ? continued(known, found) : found
+  const unit = convUnit(hasRounds(system) ? 'group' : 'batch')
   const isPlain = !targetKinds[labels.kind].decode
-  const start = given ?? new TrainedModel(mediaNetwork(ownDefaults.media.name, input.kind, kind.typeOf(input).shape, labels), {})
+  const start = given ?? new TrainedModel(mediaNetwork(ownDefaults.media.name, input.kind, kind.typeOf(input).shape, labels, unit), {})
   const needsHead = !isPlain && !isKnown && input.kind === 'image' && (known !== undefined || outputOf(start.model).length === 2)
-  const { model, values } = needsHead ? withPixelHead(start, labels) : start
+  const { model, values } = needsHead ? withPixelHead(start, labels, unit) : start
   if (!isPlain || outputOf(model).length > 2) requireOutput(model, labels)
   const target = { ...labels, output: outputOf(model).slice(1).map(Number) }
   const media = { input, ...present({ column: collection.column, targetColumn: collection.targetColumn }) }
   const table = isPlain ? { ...start.table, media } : { ...present({ origin: start.origin }), media: { ...media, target } }
   return { network: new TrainedModel(model, values, table), input, target }
+}
+
+/** A model that is trained further keeps its classes and its words. */
+function continued({ words: oldWords, ...known }: Labels, { words, ...found }: Labels): Labels {
+  const allWords = words && oldWords && [...new Set([...oldWords, ...words])]
+  return { ...known, ...found, ...present({ classes: known.classes, values: known.values, words: allWords }) }
 }
 
 const outputOf = ({ graph }: Model) => outputNamed(graph, 'output').shape

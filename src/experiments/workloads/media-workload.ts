@@ -17,7 +17,7 @@ import { startWorkers } from '../../run/launch/start-workers.ts'
 import { inUnitsOf } from '../../run/prepare/preprocess.ts'
 import { chooseHead } from './choose-head.ts'
 import { type FineTuning, fineTuningWorkload, withFrozen } from './fine-tuning.ts'
-import { type MediaModel, mediaModel } from './media-model.ts'
+import { type MediaModel, mediaModel, type ModelChoice } from './media-model.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { hasRounds, ownWorkload } from './own-workload.ts'
 import { requireTarget } from './table-workload.ts'
@@ -28,10 +28,7 @@ const defaults = ownDefaults.media
 /** Starting workers takes longer than decoding this many bytes of files. */
 const fewBytes = 2 ** 19
 
-export interface MediaOptions extends FineTuning, Omit<Survey, 'workers'> {
-  /** The network to train (default: a new one). */
-  readonly given?: TrainedModel | undefined
-  readonly imageSize?: number | undefined
+export interface MediaOptions extends FineTuning, ModelChoice, Omit<Survey, 'workers'> {
   /** Whether the training rows are flipped and shifted (default: true). */
   readonly augment?: boolean | undefined
 }
@@ -43,17 +40,20 @@ export async function mediaWorkload(
   options: MediaOptions,
 ): Promise<{ readonly workload: OwnWorkload; readonly data: Dataset }> {
   const { name, examples, test = [] } = collection
-  const { given, imageSize, signal, note } = options
+  const { given, signal, note } = options
   const all = allExamples(collection)
   const isSmall = all.reduce((sum, { ref }) => sum + ref!.sizeBytes, 0) < fewBytes && all.length < 200
   const context = { workers: isSmall ? callingThread : startWorkers(pickWorkerOptions(options)), signal, note }
-  const chosen = await mediaModel(collection, await targetKinds[collection.target].survey(collection, context), given, imageSize)
+  const chosen = await mediaModel(collection, await targetKinds[collection.target].survey(collection, context), options)
   const kinds = { input: chosen.input, target: chosen.target }
   const rows = await decodeRows(name, examples, kinds, context)
   const data = test.length > 0 ? changeDataset(rows, { test: await decodeRows(`${name} test`, test, kinds, context) }) : rows
   requireTarget(data)
-  if (given?.origin && !chosen.network.table.media!.target) return fineTuningWorkload(data, chosen.network, id, options)
-  return { workload: workloadOf(data, chosen, id, options), data }
+  const isFineTuning = given?.origin && !chosen.network.table.media!.target
+  const workload = isFineTuning ? fineTuningWorkload(data, chosen.network, id, options).workload : workloadOf(data, chosen, id, options)
+  if (options.augment && !workload.recipe.augmentation)
+    throw new ConfigError('run: augment does not apply — this model, target or system cannot use moved rows (leave it out)')
+  return { workload, data }
 }
 
 function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: MediaOptions): OwnWorkload {

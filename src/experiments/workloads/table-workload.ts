@@ -109,7 +109,7 @@ function imageModelFor({ name, features, classes, target }: Dataset): TrainSpec[
   const shape = features.shape.slice(1)
   if (shape.length !== 2 && shape.length !== 3)
     throw new ConfigError(
-      `--model ${imageModel}: the rows of ${name} are not images — expected [channels, height, width], got [${shape.join(', ')}] (for a table with few labels, use tutti fit --estimator self-training)`,
+      `--model ${imageModel}: the rows of ${name} are not images — expected [channels, height, width], got [${shape.join(', ')}] (for a table with few labels, use tutti fit --estimator self-training; for a table of paths, leave out --model)`,
     )
   if (!classes && target?.shape.length !== 2)
     throw new ConfigError(`--model ${imageModel}: ${name} has no classes — expected a folder with some images for each class`)

@@ -11,7 +11,7 @@ import { targetKinds } from '../../data/media/targets/index.ts'
 import type { Finding, Media } from '../../data/media/targets/target-kind.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { BrokenFiles } from '../../data/readers/image-file.ts'
-import type { AnswerOptions, MediaBlock } from '../inference/answerer.ts'
+import type { AnswerOptions, MediaBlock, ValueBlock } from '../inference/answerer.ts'
 import type { AnsweredFile, Answers } from '../inference/prediction.ts'
 
 /** The number of files that are in memory at once. */
@@ -80,4 +80,10 @@ export async function answerFiles(
   }
   if (broken.note !== undefined) notes.say(broken.note)
   return { rows: answered.length, values: values.toArray(), files: answered, ...(interpret && { findings }) }
+}
+
+/** The input of the network for a block of files. */
+export async function decodedBlock(block: MediaBlock, media: Media, notes: RowNotes): Promise<ValueBlock> {
+  const { rows, values } = await answerFiles(block, media, { form: 'raw' }, notes, async (input) => input)
+  return { rows, values }
 }

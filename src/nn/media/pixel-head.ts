@@ -11,7 +11,7 @@ import { parameterPrefix } from '../graph/graph.ts'
 import { prune } from '../graph/prune.ts'
 import { add, conv2d, upsample } from '../layers/index.ts'
 import { inputType, Model } from '../model.ts'
-import { convNorm } from '../models/conv-norm.ts'
+import type { ConvUnit } from './conv-unit.ts'
 import { init } from '../parameter.ts'
 import type { Weighted } from '../replace-head.ts'
 import { stateOfKept } from '../state-dict.ts'
@@ -23,9 +23,9 @@ const widths = [16, 32, 48, 48]
 const rareLogit = -3
 
 /** A mask has 1/2 of the size of the image, and the grid of boxes 1/8. @param levels - The features at 1/2 to 1/32 of that size */
-export function pixelHead(levels: readonly Tensor[], { kind, classes }: Labels): Tensor {
+export function pixelHead(levels: readonly Tensor[], { kind, classes }: Labels, convNorm: ConvUnit): Tensor {
   const unit = (x: Tensor, width: number, kernel: 1 | 3, name: string): Tensor =>
-    convNorm(x, width, kernel, { name: `head.${name}.conv`, normName: `head.${name}.norm`, padding: kernel >> 1 })
+    convNorm(x, width, kernel, { name: `head.${name}`, padding: kernel >> 1 })
   let h = levels[4]!
   for (const level of kind === 'mask' ? [3, 2, 1, 0] : [3, 2]) {
     const width = widths[level]!
@@ -41,7 +41,7 @@ export function pixelHead(levels: readonly Tensor[], { kind, classes }: Labels):
 }
 
 /** Replaces the head of a convolutional classifier. The new parameters have no values yet. @throws {ConfigError} for another network */
-export function withPixelHead({ model, values }: Weighted, labels: Labels): Weighted {
+export function withPixelHead({ model, values }: Weighted, labels: Labels, unit: ConvUnit): Weighted {
   const graph = withoutLoss(model.graph)
   const [, height = 0, width = 0] = inputType(Object.values(model.inputs)[0]!).shape
   const headAt = graph.nodes.findIndex(({ layer }) => layer?.startsWith('head.'))
@@ -57,7 +57,7 @@ export function withPixelHead({ model, values }: Weighted, labels: Labels): Weig
   const builder = GraphBuilder.from(body)
   const trace = new Trace(builder)
   const features = levels.map(({ value }) => builder.value(value))
-  builder.output('output', pixelHead(features, labels))
+  builder.output('output', pixelHead(features, labels, unit))
   return {
     model: new Model({
       ...model.toJSON(),

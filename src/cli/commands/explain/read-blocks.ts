@@ -5,10 +5,11 @@ import { widthOf } from '../../../data/sparse.ts'
 import { DataError } from '../../../base/errors.ts'
 import type { Reading } from './explaining.ts'
 import type { FileReading, FileContext } from '../../../estimators/predict/file-reading.ts'
-import type { ValueBlock } from '../../../nn/inference/answerer.ts'
+import type { FileInputs, ValueBlock } from '../../../nn/inference/answerer.ts'
 import { fileBlocks } from '../../../estimators/predict/file-blocks.ts'
 import { estimatorRows } from '../../../estimators/estimator-answers.ts'
 import { RowNotes } from '../../../data/preprocessing/row-notes.ts'
+import { decodedBlock } from '../../../nn/media/file-answers.ts'
 
 /** An explanation has an object for each value, so blocks of wide rows are short. */
 const blockValues = 2 ** 19
@@ -22,7 +23,8 @@ export async function* readBlocks(
   const { opened, signal } = reading
   const flags = await flagsFor(reading, file)
   let isEmpty = true
-  for await (const { block } of fileBlocks(file, opened.answerer, flags, { ...context, signal })) {
+  for await (const { block: read } of fileBlocks(file, opened.answerer, flags, { ...context, signal })) {
+    const block = 'files' in read ? await decodedBlock(read, (opened.answerer.inputs as FileInputs).media, context.notes) : read
     if (block.rows === 0) continue
     isEmpty = false
     const rows = estimatorRows(

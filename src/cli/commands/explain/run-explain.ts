@@ -44,6 +44,10 @@ export async function runExplain(from: string, file: string | undefined, flags: 
     const what = `explain: ${opened.answerer.name} is not supported`
     throw new ConfigError(faultText(what, 'a model of columns or images', got, 'use it with tutti predict'))
   }
+  if (opened.kind === 'network' && opened.model.table.media?.target)
+    throw new ConfigError(
+      `explain: ${opened.answerer.name} is not supported — expected a classifier or a regressor (tutti evaluate shows its results)`,
+    )
   const background = await findBackground({ source, opened, flags, output, signal }, file)
   const image = imageShape(opened)
   const explaining: Explaining = {

@@ -8,8 +8,7 @@ import { markedEncoding } from '../../files/text-bytes.ts'
 import { mostTextBytes } from '../../files/whole-limit.ts'
 import type { Box } from '../../metrics/box-precision.ts'
 import type { Collection, Example } from '../collection.ts'
-import { headOf, inSets, isFile, pathRule, type ReadSource, type SetName, setOfFolder, type SourceOptions } from './source.ts'
-import { listed } from '../../../base/text/fault-text.ts'
+import { headOf, isFile, joinLists, pathRule, type ReadSource, type SourceOptions } from './source.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -28,22 +27,7 @@ export async function findCocoFolders(folder: string, files: readonly string[], 
   const candidates = files.filter((file) => file.endsWith('.json') && !/^(captions|person_keypoints|image_info)_/.test(basename(file)))
   // Other tools write one file for each image.
   for (const file of candidates.length <= 20 ? candidates : []) if (await isCoco(join(folder, file))) lists.push(file)
-  if (lists.length === 0) return undefined
-  return async () => {
-    const rows: (readonly [SetName | undefined, Example])[][] = []
-    const classes = new Set<string>()
-    note(`the boxes come from ${listed(lists)}`)
-    for (const list of lists) {
-      const own = await readCoco(join(folder, list), note)
-      const set = list
-        .split(/[\W_]+/)
-        .map(setOfFolder)
-        .find(Boolean)
-      rows.push(own.examples.map((example) => [set, example]))
-      for (const name of own.classes!) classes.add(name)
-    }
-    return { name: basename(folder), input: 'image', target: 'boxes', classes: [...classes], ...inSets(rows.flat(), note) }
-  }
+  return lists.length > 0 ? () => joinLists(folder, lists, (path) => readCoco(path, note), note) : undefined
 }
 
 /** Ids may be any numbers or texts. @throws {DataError} naming an entry that cannot be read */

@@ -11,7 +11,7 @@ const imageFolder = /^(?:(\w+)[_-])?(?:(?:jpeg)?images?|imgs?|img_dir|photos)$/i
 const maskFolders = ['masks?|segmentationclass', 'labels?|gt|ground_?truths?|segmentations?', 'annotations?|ann_dir'].map(
   (names) => new RegExp(`^(?:(\\w+?)[_-])??(?:${names})$`, 'i'),
 )
-const roleInName = /[_-](image|img|sat|mask|label|gt|seg|segmentation|annotation|l)$|^(image|img|mask|label)[_-]/i
+const roleInName = /[_-](image|img|sat|mask|label|gt|seg|segmentation|annotation|l)$|^(image|img|mask|label)[_-]/gi
 
 /** The images in folders of one role, by their paths without that role: `train_masks/7_mask.png` becomes `train/7`. */
 function byKey(images: readonly string[], role: RegExp): [key: string, file: string][] {
@@ -30,7 +30,12 @@ export function findMaskFolders(folder: string, files: readonly string[], { note
   const masks = maskFolders
     .map((role) => new Map(byKey(all, role)))
     .find((found) => images.some(([key, file]) => (found.get(key) ?? file) !== file))
-  if (!masks) return undefined
+  if (!masks) {
+    const [stray] = byKey(all, /^()masks$/i)
+    if (!stray) return undefined
+    const [what, got] = [`data: no mask in ${basename(folder)} has the name of an image`, `${images[0][1]} and ${stray[1]}`]
+    return () => Promise.reject(new ConfigError(faultText(what, 'equal names', got, 'pair them in a table, or set the task to classes')))
+  }
   return async () => {
     const [paired, single] = [true, false].map((hasMask) => images.filter(([key]) => masks.has(key) === hasMask))
     note(`each image has its mask, as ${paired[0][1]} has ${masks.get(paired[0][0])}`)

@@ -6,7 +6,7 @@ import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { excerpt } from '../../files/file-fault.ts'
-import { columnIndex } from '../../readers/table-columns.ts'
+import { columnIndex, missingWords } from '../../readers/table-columns.ts'
 import { cellBlocks } from '../../tables/cell-blocks.ts'
 import { cellAt } from '../../tables/cells.ts'
 import { textOf } from '../../tables/columns.ts'
@@ -56,14 +56,19 @@ function kindOfColumn(table: Table, name: string): InputName | undefined {
   return kinds.find((kind) => kind && 2 * kinds.filter((other) => other === kind).length > kinds.length)
 }
 
+/** Browsers record sound into the containers of clips. */
+const inputOf = (kind: InputName, { known, task }: SourceOptions): InputName =>
+  kind === 'video' && (known?.input === 'audio' || task === 'text') ? 'audio' : kind
+
 const address = /^\w{2,}:\/\//
 
 const looksLikeMasks = (name: string): boolean => /mask|label|annot|seg|truth/i.test(name)
 
 /** The columns that may have the inputs, with the most likely one first. */
-function inputColumns(table: Table, { ignore = [], target, known }: SourceOptions): string[] {
+function inputColumns(table: Table, options: SourceOptions): string[] {
+  const { ignore = [], target, known } = options
   const others = [...ignore.map((each) => columnNamed(table, 'ignore', each)), target !== undefined && columnNamed(table, 'target', target)]
-  const fits = (kind: InputName | undefined): boolean => kind !== undefined && kind === (known?.input ?? kind)
+  const fits = (kind: InputName | undefined): boolean => kind !== undefined && (!known || inputOf(kind, options) === known.input)
   const rank = (name: string): number => (name === known?.column ? -1 : Number(looksLikeMasks(name)))
   return [...table.columns.keys()]
     .filter((name) => !others.includes(name) && fits(kindOfColumn(table, name)))
@@ -72,7 +77,13 @@ function inputColumns(table: Table, { ignore = [], target, known }: SourceOption
 
 function hasFiles(table: Table, column: string): boolean {
   const cells = filledCells(table, column)
-  return evenSample(cells, 20).map(pathRule(table.path, cells)).some(isFile)
+  try {
+    return evenSample(cells, 20).map(pathRule(table.path, cells)).some(isFile)
+  } catch (error) {
+    // If several folders have the files, the reading reports that.
+    if (error instanceof DataError) return error.details['path'] === table.path
+    throw error
+  }
 }
 
 /** Undefined for an ordinary table. Names of files that are not there stay texts, unless the table has nothing else to learn from. */
@@ -80,7 +91,9 @@ export async function findPathTable(path: string, options: SourceOptions, isRequ
   const start = await readTable(path, options, 1)
   const candidates = inputColumns(start, options)
   const hasAddresses = candidates.some((name) => address.test(filledCells(start, name)[0]))
-  const isCertain = isRequired || (start.columns.size <= 2 && !hasAddresses)
+  // A list of recordings often has a speaker, whereas the third column beside a photo is often its text.
+  const mostColumns = candidates.some((name) => kindOfColumn(start, name) !== 'image') ? 3 : 2
+  const isCertain = isRequired || (start.columns.size <= mostColumns && !hasAddresses)
   const column = candidates.find((name) => hasFiles(start, name)) ?? (isCertain ? candidates[0] : undefined)
   return column === undefined ? undefined : async () => collectionOf(await readTable(path, options), column, options)
 }
@@ -108,13 +121,13 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
   const { group, note } = options
   const name = basename(table.path)
   const targetColumn = targetColumnOf(table, column, options)
-  const labels = table.columns.get(targetColumn)!
+  const labels = table.columns.get(targetColumn)!.map((cell) => (options.task === 'text' ? cell : plainLabel(cell)))
   const rows = upTo(table.places.length).filter((row) => labels[row])
   if (rows.length === 0) throw new DataError(faultText(`data: ${name} has no labels`, `some in ${targetColumn}`, 'none', 'name the target'))
   if (rows.length < table.places.length) note(`${name}: leaving out ${counted(table.places.length - rows.length, 'row')} without a target`)
-  const input = kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!
+  const input = inputOf(kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!, options)
   const hasMasks = kindOfColumn(table, targetColumn) === 'image'
-  const target = hasMasks ? 'mask' : (options.task ?? taskOf(filledCells(table, targetColumn), input))
+  const target = hasMasks ? 'mask' : (options.task ?? taskOf(labels.filter(Boolean), input))
   if (target === 'boxes' || (target === 'mask' && !hasMasks)) {
     const expected = target === 'mask' ? 'a column with their paths' : "COCO JSON, or folders in YOLO's format"
     throw new ConfigError(
@@ -143,6 +156,9 @@ function targetColumnOf(table: Table, column: string, { target, known, group, ig
   if (last !== undefined) return last
   throw new ConfigError(faultText(`data: ${basename(table.path)} has no target`, 'a column of labels', 'only paths', 'add one'))
 }
+
+/** Empty for a missing value. A column of integers with a gap becomes one of floats in pandas, so `7.0` is the class `7`. */
+const plainLabel = (cell: string): string => (missingWords.includes(cell) ? '' : cell.normalize().replace(/^(-?\d+)\.0$/, '$1'))
 
 const numberIn = (cell: string): number => Number(cell.replace(/^(-?\d+),(\d+)$/, '$1.$2'))
 

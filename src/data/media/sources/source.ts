@@ -6,6 +6,8 @@ import type { CellOptions } from '../../tables/cell-blocks.ts'
 import { type Collection, evenSample, type Example, type InputName, type TargetName } from '../collection.ts'
 import { readHead } from '../../files/byte-stream.ts'
 import { markedEncoding } from '../../files/text-bytes.ts'
+import { listed } from '../../../base/text/fault-text.ts'
+import { faultAt } from '../../files/file-fault.ts'
 
 export interface SourceOptions extends Pick<CellOptions, 'sheet' | 'headerRow' | 'encoding' | 'delimiter' | 'header'> {
   /** The column of the labels (default: the last one that has no inputs). */
@@ -77,26 +79,60 @@ export function pathRule(list: string, paths: readonly string[]): (path: string)
   const plain = (path: string): string => resolve(folder, path.replaceAll('\\', '/'))
   const hitsOf = (rule: typeof plain): number => sample.filter((path) => isFile(rule(path))).length
   if (2 * hitsOf(plain) >= sample.length) return plain
-  const bases = foldersNear(folder, basename(list))
+  const groups = foldersNear(folder, basename(list))
   for (let skipped = 0; skipped < Math.min(32, partsOfPath(sample[0]).length); skipped++)
-    for (const base of bases) {
-      const rule = (path: string): string => join(base, partsOfPath(path).slice(skipped).join('/'))
-      if (2 * hitsOf(rule) >= sample.length) return rule
+    for (const bases of groups) {
+      const ruleOf = (base: string) => (path: string) => join(base, partsOfPath(path).slice(skipped).join('/'))
+      const fitting = bases.filter((base) => 2 * hitsOf(ruleOf(base)) >= sample.length)
+      if (fitting.length === 1) return ruleOf(fitting[0])
+      if (fitting.length === 0) continue
+      const got = listed(fitting.map((base) => basename(base)))
+      throw faultAt({ area: 'data', path: list }, 'several folders have its files', 'one', got, 'add the folder to each path')
     }
   return plain
 }
 
-/** Subfolders come first if the list has their name, as `instances_val2017.json` has that of `val2017`. */
-function foldersNear(folder: string, list: string): string[] {
+/** Groups of equally likely folders, from the most likely. `instances_val2017.json` belongs to `val2017`, and `val.csv` to `valid`. */
+function foldersNear(folder: string, list: string): string[][] {
   const below = (path: string): string[] => subfolders(path).map((name) => join(path, name))
   const roots = /^(annotations?|labels?|meta(data)?|etc|splits?|lists?)$/i.test(basename(folder)) ? [folder, dirname(folder)] : [folder]
   const inner = roots.flatMap(below).flatMap((path) => (/^(images|audio|videos)$/i.test(basename(path)) ? [path, ...below(path)] : path))
-  const named = inner.filter((path) => list.includes(basename(path)))
-  return [...new Set([folder, process.cwd(), dirname(folder), ...named, ...inner.slice(0, 50)])]
+  const ofSet = inner.filter((path) => setInName(list) && setInName(basename(path)) === setInName(list))
+  return [[folder], [process.cwd()], [dirname(folder)], ofSet, inner.slice(0, 50)]
 }
+
+/** The set that a word of a name stands for. */
+export const setInName = (name: string): SetName | undefined =>
+  name
+    .split(/[\W_]+/)
+    .map(setOfFolder)
+    .find(Boolean)
 
 /** The start of a file, as text. */
 export async function headOf(path: string): Promise<string> {
   const bytes = await readHead(path, 2 ** 16)
   return new TextDecoder(markedEncoding(bytes)).decode(bytes)
+}
+
+/** Joins the lists in a folder, each of which has its set in its path. @throws {DataError} if two of them have the same file */
+export async function joinLists(
+  folder: string,
+  lists: readonly string[],
+  read: (path: string) => Promise<Collection>,
+  note: SourceOptions['note'],
+): Promise<Collection> {
+  note(`the labels come from ${listed(lists)}`)
+  const parts: Collection[] = []
+  const listOf = new Map<string, string>()
+  for (const list of lists) {
+    const part = await read(join(folder, list))
+    const shared = part.examples.find(({ path }) => listOf.has(path))?.path
+    if (shared !== undefined)
+      throw faultAt({ area: 'data', path: shared }, 'two lists have this file', 'one', `${listOf.get(shared)} and ${list}`, 'name one list')
+    for (const { path } of part.examples) listOf.set(path, list)
+    parts.push(part)
+  }
+  const rows = parts.flatMap(({ examples }, at) => examples.map((example) => [setInName(lists[at]), example] as const))
+  const largest = parts.reduce((a, b) => (b.examples.length > a.examples.length ? b : a))
+  return { ...largest, name: basename(folder), ...inSets(rows, note) }
 }

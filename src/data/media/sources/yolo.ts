@@ -52,6 +52,8 @@ export function findYoloFolder(folder: string, files: readonly string[], options
   // Text files beside images may also be captions.
   if (!labels.some((file) => linesIn(file).some((line) => /^\S+(\s+[-\d.,e]+){4,}$/.test(line)))) return undefined
   return async () => {
+    const settings = files.find((file) => file === basename(file) && yamlFile.test(file) && /^train\s*:/m.test(textIn(join(folder, file))))
+    if (settings !== undefined) return await readYoloSettings(join(folder, settings), options)
     const names = await namesNear([dirname(labels[0]), folder, dirname(folder), dirname(dirname(folder))])
     return collectionOf(
       basename(folder),

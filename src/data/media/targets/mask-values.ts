@@ -12,8 +12,6 @@ export const colourMark = 2 ** 24
 const mostClasses = 256
 /** Pascal VOC gives this colour to the borders that it does not score. */
 const borderColour = colourMark + 0xe0e0c0
-/** With more values than this, some may be the result of smoothing. */
-const fewValues = 16
 /** JPEG changes a value by less than this distance. */
 const jpegNoise = 32
 
@@ -87,7 +85,7 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
     isLossy ||= found.isLossy
     countSplit()
   }
-  const all = (isLossy || counts.size > fewValues ? valuesOfAreas(counts, isLossy) : [...counts.keys()]).sort((a, b) => a - b)
+  const all = (isLossy || looksSmoothed(counts) ? valuesOfAreas(counts, isLossy) : [...counts.keys()]).sort((a, b) => a - b)
   const ignored = ignoredValue(all)
   const values = all.filter((value) => value !== ignored)
   if (values.length < 2 || values.length > mostClasses) {
@@ -103,6 +101,9 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
   if (isBlurred) note('the masks have blurred edges, so each other value counts as the nearest class')
   return { kind: 'mask', classes, values, ...(ignored !== undefined && { ignored }), ...(isBlurred && { isBlurred }) }
 }
+
+/** A few classes may be thin lines, but smoothing gives many more values at the edges than in the areas. */
+const looksSmoothed = (counts: Counts): boolean => counts.size > Math.max(8, 3 * valuesOfAreas(counts, false).length)
 
 /** Leaves out the values that occur only at edges, and the noise of JPEG around more frequent ones. */
 function valuesOfAreas(counts: Counts, isLossy: boolean): number[] {

@@ -50,6 +50,12 @@ describe('masks', () => {
     expect((await read(drawn([0], [255], [255]).png())).labels.classes).toEqual(['0', '255'])
   })
 
+  it('keep a thin class among many, but not the values of smoothed edges', async () => {
+    const stripes = Uint8Array.from(layout, (_, at) => Math.floor((at % 96) / 5))
+    expect((await read(sharp(stripes, { raw: { ...extent, channels: 1 } }).png())).labels.classes).toHaveLength(20)
+    expect((await read(drawn([0], [128], [255]).blur(1).png())).labels.classes).toEqual(['0', '128', '255'])
+  })
+
   it('must have the proportions of their image, and known classes', async () => {
     await expect(read(coloured().png(), { ...extent, width: 64 })).rejects.toThrow('does not fit its image')
     const { labels } = await read(coloured().png())
