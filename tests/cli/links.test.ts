@@ -42,6 +42,11 @@ it('scores held-out and later edges, and shows pairs in the report', async () =>
   expect(scores.notes.join()).toContain('a known or repeated edge')
 })
 
+it('refuses to score a graph with other names', async () => {
+  const { stderr } = await tutti('evaluate', model, write('other.txt', [[1, 2]]), '--out', at('none'))
+  expect(stderr).toContain('most nodes of other.txt are unknown')
+})
+
 it('finds nothing in a random graph', async () => {
   const edges = await data.readEdges(Array.from({ length: 3000 }, () => [random.integer(500), random.integer(500)]))
   const { testScores } = await autofit(edges, { task: 'links', estimator: 'logistic-regression', refit: false })

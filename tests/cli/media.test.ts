@@ -69,6 +69,12 @@ describe('spoken words', () => {
     expect((await command('explain @of-words @new/x.wav')).stdout).toContain('cad')
   })
 
+  it('may have a class that looks like a missing value', slow, async () => {
+    write(at('words/zero.csv'), readFileSync(at('words/list.csv'), 'utf8').replaceAll(',cad', ',null'))
+    await result('run --data @words/zero.csv --missing-values NA --steps 1 --out @of-zero')
+    expect(await result('evaluate @of-zero @words/zero.csv --out @zero-scores')).toMatchObject({ rows: 40 })
+  })
+
   it('stay texts with --text', slow, async () => {
     expect(await result('run --data @words/list.csv --text path --steps 1 --out @of-paths')).toMatchObject({ workload: 'mlp-bins/list' })
   })

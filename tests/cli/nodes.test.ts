@@ -26,6 +26,9 @@ it('finds the classes of nodes that have none, also after a resume', async () =>
   expect(await tutti('run', '--data', nodes, '--edges', edges, '--steps', '20', '--out', out)).toMatchObject({ exitCode: 0 })
   expect(JSON.parse((await tutti('run', '--resume', out, '--steps', '60', '--json')).stdout).score.value).toBe(1)
   expect((await tutti('predict', out, nodes, '--keep', 'id')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
+  expect((await tutti('run', '--data', nodes, '--edges', edges, '--ignore', 'id', '--out', `${out}2`)).stderr).toContain(
+    'age does not name the nodes',
+  )
   await using model = loadModel(out)
   const notes: string[] = []
   const [known] = await model.predictRows([{ id: 299 }, { id: 'new' }], { onNote: (text) => notes.push(text) })

@@ -1,10 +1,12 @@
 /** Splits a list of edges or nodes into fields. Unlike a table, such a file may have comments, and lines of different lengths. */
 import { present } from '../../base/present.ts'
+import { note } from '../../base/warn.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import { excerpt, faultAt } from '../files/file-fault.ts'
-import { textBytes } from '../files/text-bytes.ts'
+import { Letters, textBytes } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
 import { findReader } from '../readers/find-reader.ts'
+import { listNotes } from '../readers/line-notes.ts'
 import { textLines } from '../readers/text-lines.ts'
 import { warnOfUnused } from '../readers/unused-options.ts'
 import { cellBlocks } from '../tables/cell-blocks.ts'
@@ -12,7 +14,7 @@ import { rowsOfCells } from '../tables/cells.ts'
 import { textOf } from '../tables/columns.ts'
 
 export interface LineOptions {
-  /** The encoding of a text file (default: UTF-8, or UTF-16 if that is detected). */
+  /** The encoding of a text file (default: UTF-8, UTF-16 or Windows-1252, as detected). */
   readonly encoding?: string | undefined
   /** The sheet of an Excel workbook (default: the first). */
   readonly sheet?: string | number | undefined
@@ -39,8 +41,10 @@ export async function* nodeLines(
   if (isText) {
     const splitter = new LineSplitter(path, mayHaveSpaces)
     const bytes = textBytes(await openByteStream(path, context), path, 'edges', options.encoding)
-    for await (const { first, lines } of textLines(withLineFeeds(bytes), path))
+    const letters = new Letters(path, options.encoding !== undefined)
+    for await (const { first, lines } of textLines(withLineFeeds(asUtf8(bytes, letters)), path))
       yield lines.flatMap((text, at) => splitter.split(text, first + at) ?? [])
+    for (const { text } of listNotes({ encoding: letters.encoding })) note(text)
     return
   }
   if (!['json', 'parquet', 'arrow', 'xlsx', 'numpy'].includes(id))
@@ -48,6 +52,18 @@ export async function* nodeLines(
   let line = 1
   for await (const { names, cellsAt } of cellBlocks(path, present({ sheet: options.sheet }), context))
     yield rowsOfCells(names.map((_, at) => cellsAt(at))).map((row) => ({ fields: row.map(textOf), line: line++, names }))
+}
+
+/** The bytes after the last ASCII character of a piece wait for the next one, because they may be half a letter. */
+async function* asUtf8(pieces: AsyncIterable<Uint8Array>, letters: Letters): AsyncGenerator<Uint8Array> {
+  let rest: Uint8Array = new Uint8Array()
+  for await (const piece of pieces) {
+    const bytes = Buffer.concat([rest, piece])
+    const end = bytes.findLastIndex((byte) => byte < 128) + 1 || bytes.length
+    yield Buffer.from(letters.decode(bytes.subarray(0, end)))
+    rest = bytes.subarray(end)
+  }
+  yield Buffer.from(letters.decode(rest))
 }
 
 const [lineFeed, carriageReturn] = [10, 13]

@@ -20,12 +20,18 @@ it.each([
   ['networkx.edgelist', "1 2 {'weight': 4, 'kind': 'x'}\n2 3 {}\n"],
   ['pandas.csv', ',u,v\n0,1,2.0\n1,2,3.0\n'],
   ['gephi.csv', '\uFEFFId;Target;Source\n7;2;1\nId;Target;Source\n8;3;2\n;;\n'],
+  ['database.csv', 'id,user_id,friend_id\n7,1,2\n8,2,3\n'],
+  ['weights.csv', 'id,friend,weight\n1,2,5\n2,1,5\n2,3,6\n'],
   ['mac.csv', 'Source,Target\r1,2\r2,3'],
   ['packed.txt.gz', gzipSync('1 2\n2 3\n1 2\n')],
   ['wide.txt', Buffer.from('\uFEFF1\t2\n2\t3\n', 'utf16le')],
   ['records.jsonl', '{"at":0,"from":1,"to":2}\n{"to":"3","from":2}\n'],
 ])('reads %s', async (name, content) => {
   expect(await read(name, content)).toBe('1/2/2/3')
+})
+
+it.each(['latin1', 'utf8'] as const)('detects %s', async (encoding) => {
+  expect(await read('letters.csv', Buffer.from('from;to\nMüller;José', encoding))).toBe('Müller/José')
 })
 
 it('keeps names as they are', async () => {

@@ -77,17 +77,18 @@ async function addFile(nodes: NameCodes, path: string, reading: NodeReading, con
       if (nodes.length >= rows * width) return layout
       // Files that were joined repeat their header.
       if (layout.header?.every((name, at) => name === row.fields[at])) continue
-      for (let side = 0; side < width; side++) nodes.add(nodeAt(row, places[side], path, width))
+      for (let side = 0; side < width; side++) nodes.add(nodeAt(row, places[side], path, reading))
     }
   }
   return layout
 }
 
-function nodeAt({ fields, line }: NodeLine, place: number, path: string, width: number): string {
-  const name = nodeName(fields[place] ?? '')
+function nodeAt({ fields, line }: NodeLine, place: number | undefined, path: string, { width, known }: NodeReading): string {
+  const name = nodeName(fields[place ?? -1] ?? '')
   if (name !== '') return name
   const expected = width === 1 ? 'its name' : 'two nodes'
-  throw faultAt({ area: 'edges', path, line }, 'a node is missing', expected, excerpt(fields.join(',')), 'add it, or remove the line')
+  const fix = known && place === undefined ? 'for a list of single nodes, use tutti predict with --top 5' : 'add it, or remove the line'
+  throw faultAt({ area: 'edges', path, line }, 'a node is missing', expected, excerpt(fields.join(',')), fix)
 }
 
 interface Layout extends Omit<NodeRows, 'nodes'> {
@@ -110,7 +111,8 @@ function layoutOf(block: readonly NodeLine[], reading: NodeReading): Layout {
   const hasHeader = !given && (reading.header ?? (byName !== undefined || looksLikeHeader(block, free.slice(0, width), known)))
   const header = hasHeader ? fields : undefined
   const names = given ?? header
-  const places = (names && byName) ?? free.slice(0, width)
+  const first = names && width === 2 && free.length > width && isRowKey(block, names, free[0]) ? 1 : 0
+  const places = (names && byName) ?? free.slice(first, first + width)
   const titles = (some: readonly number[]): string[] => some.map((at) => names?.[at] ?? `column ${at}`)
   const others = free.filter((at) => !places.includes(at))
   const assumed: Assumption[] = []
@@ -120,6 +122,10 @@ function layoutOf(block: readonly NodeLine[], reading: NodeReading): Layout {
     assumed.push({ kind: 'rows', text: `the nodes are in ${titles(places).join(' and ')}; not used: ${listed(titles(others))}` })
   return { places, header, columns: names && titles(places), assumed }
 }
+
+/** A database numbers its edges, as in `id,user_id,friend_id`. */
+const isRowKey = (block: readonly NodeLine[], names: readonly string[], place: number): boolean =>
+  /^(edge[ _]?)?id$/i.test(names[place]) && new Set(block.map(({ fields }) => fields[place])).size === block.length
 
 /** The names of a header are no numbers, and no nodes of the next rows or of the known graph. */
 function looksLikeHeader([first, ...rest]: readonly NodeLine[], places: readonly number[], known: KnownGraph | undefined): boolean {

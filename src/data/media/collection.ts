@@ -7,7 +7,7 @@ import type { MediaFile } from './media-file.ts'
 const endings = {
   audio: /\.(wav|wave|mp3|flac|og[ga]|opus|m4a|aac|aiff?|(?<!\.[a-z]{2,3}\.)au|sph|wma|amr)$/i,
   image: imageFile,
-  video: /\.(mp4|m4v|mov|avi|mkv|webm|mpe?g|wmv|ogv|flv|3gp)$/i,
+  video: /\.(mp4|m4v|mov|avi|mkv|webm|mpe?g|m2?ts|wmv|ogv|flv|3gp)$/i,
 } as const
 
 export type InputName = keyof typeof endings

@@ -85,6 +85,7 @@ const tableOptions = {
   target: 'target',
   ignore: 'ignore',
   group: 'a split by a column',
+  missingValues: 'missingValues',
   sheet: 'sheet',
   headerRow: 'headerRow',
   encoding: 'encoding',

@@ -11,6 +11,8 @@ interface CollectionOptions {
   readonly task?: 'classes' | 'values' | 'text'
   /** For a table: columns of paths that the model does not read. */
   readonly ignore?: readonly string[]
+  /** For a table: the labels that mean that a row has none (default: ?, NA, NaN, null and None, except in transcripts). */
+  readonly missingValues?: readonly string[]
 }
 
 /**
@@ -20,7 +22,12 @@ interface CollectionOptions {
  */
 export async function readCollection(path: string, options: CollectionOptions = {}): Promise<Collection> {
   requireKind('readCollection', 'path', kinds.text, path)
-  requireOptions('readCollection', options, { target: kinds.text, task: oneOf('classes', 'values', 'text'), ignore: textList })
+  requireOptions('readCollection', options, {
+    target: kinds.text,
+    task: oneOf('classes', 'values', 'text'),
+    ignore: textList,
+    missingValues: textList,
+  })
   const { openCollection } = await import('./find-collection.ts')
   return await openCollection(path, { ...options, note: (text) => note(shownText(text)) })
 }

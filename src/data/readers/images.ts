@@ -183,7 +183,7 @@ async function decodeAll(files: readonly string[], options: ImagesOptions, conte
         what: 'the images have different sizes',
         expected: `${height} × ${width}, like the first image`,
         got: `${image.height} × ${image.width}`,
-        mend: `resize all of them with size: [${height}, ${width}]`,
+        mend: `use tutti run with --model media-cnn, or in a script, resize all of them with size: [${height}, ${width}]`,
       })
     }
     writer.append(resize ? image.data : asPlanes(image.data, channels, values))

@@ -3,8 +3,10 @@ import { basename } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { concatenate } from '../../base/memory/concatenate.ts'
 import { present } from '../../base/present.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import { excerpt } from '../../data/files/file-fault.ts'
 import { Graph } from '../../data/graphs/graph.ts'
 import { readNodes } from '../../data/graphs/read-nodes.ts'
 import { type CodedNames, NameCodes } from '../../data/name-codes.ts'
@@ -31,6 +33,11 @@ async function nodesIn(job: RowJob, path: string, width: 1 | 2, { encoding, shee
   const { nodes, assumed } = await readNodes(path, reading, present({ signal: job.context.signal }))
   for (const { text } of assumed) job.notes.say(text)
   return nodes
+}
+
+function otherNames(what: string, { nodes }: LinkPredictor, name: string): DataError {
+  const expected = `nodes of the graph, such as ${excerpt(nodes[0])}`
+  return new DataError(faultText(what, expected, excerpt(name), 'write the names as in training, and quote those with a comma'))
 }
 
 /** A block for the model, with the two nodes as kept columns. */
@@ -68,8 +75,7 @@ function candidateSource(model: LinkPredictor, path: string, { values: names }: 
         if (lists.some((pairs) => pairs.length > 0)) yield pairBlock(model, lists.flat())
         onProgress?.({ phase: 'read', name: basename(path), done: end, total: names.length, unit: 'rows' })
       }
-      if (numWithout === names.length)
-        throw new DataError(`predict: no link can be suggested for ${basename(path)} — expected nodes of the graph in its first column`)
+      if (numWithout === names.length) throw otherNames(`predict: no link can be suggested for ${basename(path)}`, model, names[0])
       if (numWithout > 0) notes.say(`no link is suggested for ${counted(numWithout, 'node')}: unknown, or linked to all nodes nearby`)
     },
   }
@@ -110,6 +116,8 @@ export async function scoreNewEdges(job: RowJob, path: string, reading: FileRead
   const all = new Graph(names.length, concatenate(Int32Array, [known, given])).distinctEdges()
   const fresh = all.subarray(known.length)
   if (fresh.length === 0) throw new DataError(`evaluate: ${basename(path)} has no new edges — expected edges that the fit has not seen`)
+  if (2 * given.filter((node) => node >= model.nodes.length).length > given.length)
+    throw otherNames(`evaluate: most nodes of ${basename(path)} are unknown`, model, names[model.nodes.length])
   if (fresh.length < given.length)
     job.notes.say(`the scores leave out ${counted((given.length - fresh.length) / 2, 'row')} with a loop, or a known or repeated edge`)
   const scored = scoredPairs(new Graph(names.length, all), fresh, 1)

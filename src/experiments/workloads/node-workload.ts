@@ -101,13 +101,20 @@ function numberNodes(sets: readonly Dataset[], place: number, { vocabulary, feat
     }),
   )
   const names = [...numbers.keys()]
+  const column = sets[0]!.featureNames![place]
   const alone = names.slice(vocabulary.length)
   if (nodesOfSets.flat().every((node) => node >= vocabulary.length)) {
+    const fix = sets[0]!.categories?.[place] ? 'write them alike, and name their column id' : `read the table with keys: ['${column}']`
     const [expected, got] = [vocabulary, alone].map((some) => listed(some.slice(0, 3)))
-    throw new DataError(faultText('run: no node of the table has an edge', `names such as ${expected}`, got!, 'name their column id'))
+    throw new DataError(faultText('run: no node of the table has an edge', `names such as ${expected}`, got!, fix))
   }
   if (names.length > mostNodes)
     throw new DataError(faultText('run: the graph is too large', `at most ${mostNodes} nodes`, names.length, 'use a part'))
+  const [rows, distinct] = [nodesOfSets.flat().length, new Set(nodesOfSets.flat()).size]
+  if (rows > 3 * distinct) {
+    const [what, got] = [`run: the column ${column} does not name the nodes`, `${distinct} names in ${rows} rows`]
+    throw new DataError(faultText(what, 'one row for each node', got, 'name their column id, and do not ignore it'))
+  }
   if (alone.length > 0) note(shownText(`the table has ${counted(alone.length, 'node')} without an edge, such as ${alone[0]}`))
   return { names, nodesOfSets }
 }

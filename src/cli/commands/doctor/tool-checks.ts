@@ -1,7 +1,7 @@
 import { findProgram } from '../../../base/files/find-program.ts'
 import { type Check, installHint, missing, ok, outputOf } from './check.ts'
 
-/** Checks the optional tools that environments, tests, benchmarks and reports use. */
+/** Checks the optional tools that readers, environments, tests, benchmarks and reports use. */
 export function toolChecks(): Check[] {
   const packages = outputOf(process.env['TUTTI_PYTHON'] || 'python3', ['-c', listPackages])?.split('\n')
   const browsers = ['chromium', 'chromium-browser', 'google-chrome']
@@ -12,6 +12,7 @@ export function toolChecks(): Check[] {
     peersCheck(packages),
     gymnasiumCheck(packages),
     programCheck('C compiler', compilers, 'tutti bench allreduce measures without its C baseline', installHint('gcc libc6-dev', 'gcc')),
+    programCheck('ffmpeg', ['ffmpeg'], 'clips and compressed recordings cannot be read', installHint('ffmpeg', 'ffmpeg')),
   ]
 }
 

@@ -39,7 +39,12 @@ export async function evaluateFiles(
     throw new ConfigError(`evaluate: ${model.name} predicts no labels — expected a classifier or a regressor (use tutti predict)`)
   const task = target?.kind ?? (model.classes ? 'classes' : 'values')
   const note = (text: string): void => output.note(shownText(text))
-  const collection = await openCollection(path, { ...flags, task, known: { input: input.kind, ...columns }, note })
+  const collection = await openCollection(path, {
+    ...flags,
+    task,
+    known: { input: input.kind, classes: model.classes?.map(String), ...columns },
+    note,
+  })
   const { name, test } = collection
   const examples = evenSample(test ?? collection.examples, flags.rows ?? Number.POSITIVE_INFINITY)
   requireWritable(report)

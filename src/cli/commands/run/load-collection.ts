@@ -12,11 +12,12 @@ import { ownWorkloadId } from './model-flag.ts'
 import { forNumbers } from './text-pairs.ts'
 
 /** A column that a flag declares as text stays text. */
-function sourceOptions({ target, task, ignore = [], text = [], categorical = [], split, sheet, headerRow, encoding }: RunSettings) {
+function sourceOptions(settings: RunSettings) {
+  const { target, task, ignore = [], text = [], categorical = [], split, sheet, headerRow, encoding, missingValues } = settings
   const others = [ignore, text, categorical].flat(2)
   const rule = parseSplit(split)
   return {
-    ...present({ target, task, sheet, headerRow, encoding }),
+    ...present({ target, task, sheet, headerRow, encoding, missingValues: missingValues?.flat() }),
     ...(others.length > 0 && { ignore: others }),
     ...(rule.kind === 'by' && { group: rule.column }),
   }
@@ -37,7 +38,9 @@ export async function readsCollection({ table }: TrainedModel, settings: RunSett
 
 /** Lists the files of `--data`, lets the workers decode them, and makes the workload. */
 export async function loadCollection(settings: RunSettings, system: AnySystem | undefined, output: Output, given?: TrainedModel) {
-  const unused = ([...forNumbers, 'text', 'query', 'loss', 'maxTokens', 'template'] as const).find((name) => settings[name] !== undefined)
+  const unused = ([...forNumbers, 'text', 'query', 'loss', 'maxTokens', 'template'] as const).find(
+    (name) => name !== 'missingValues' && settings[name] !== undefined,
+  )
   if (unused) throw new ConfigError(`${flagOf(unused)}: does not apply to recordings, images or clips (leave the flag out)`)
   const { openCollection } = await import('../../../data/media/find-collection.ts')
   const { holdOutFiles } = await import('../../../estimators/media/hold-out-files.ts')

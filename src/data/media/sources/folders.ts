@@ -80,6 +80,9 @@ export function classFolders(folder: string, files: readonly string[], input: In
       paths[at].length > 0 ? [[places[at].set, { path: join(folder, file), label: paths[at][depth].normalize('NFC') }] as const] : [],
     )
     if (rows.length < own.length) note(`files outside the folders of the classes are left out, here ${own.length - rows.length}`)
+    const others = files.filter((file) => inputNameOf(file) !== input && file !== basename(file))
+    if (others.length > 0)
+      note(`files without the ending of ${fileNouns[input]}s are left out, here ${others.length}, such as ${others[0]}`)
     return { name: basename(folder), input, target: task === 'text' ? task : 'classes', ...inSets(rows, note) }
   }
 }

@@ -121,7 +121,7 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
   const { group, note } = options
   const name = basename(table.path)
   const targetColumn = targetColumnOf(table, column, options)
-  const labels = table.columns.get(targetColumn)!.map((cell) => (options.task === 'text' ? cell : plainLabel(cell)))
+  const labels = labelsOf(table.columns.get(targetColumn)!, options)
   const rows = upTo(table.places.length).filter((row) => labels[row])
   if (rows.length === 0) throw new DataError(faultText(`data: ${name} has no labels`, `some in ${targetColumn}`, 'none', 'name the target'))
   if (rows.length < table.places.length) note(`${name}: leaving out ${counted(table.places.length - rows.length, 'row')} without a target`)
@@ -157,8 +157,13 @@ function targetColumnOf(table: Table, column: string, { target, known, group, ig
   throw new ConfigError(faultText(`data: ${basename(table.path)} has no target`, 'a column of labels', 'only paths', 'add one'))
 }
 
-/** Empty for a missing value. A column of integers with a gap becomes one of floats in pandas, so `7.0` is the class `7`. */
-const plainLabel = (cell: string): string => (missingWords.includes(cell) ? '' : cell.normalize().replace(/^(-?\d+)\.0$/, '$1'))
+/** A missing label is empty. A column of integers with a gap becomes one of floats in pandas, so `7.0` is the class `7`. */
+function labelsOf(cells: readonly string[], { task, known, missingValues, note }: SourceOptions): string[] {
+  const missing = missingValues ?? missingWords.filter((word) => task !== 'text' && !known?.classes?.includes(word))
+  const guessed = missingValues || known ? [] : missing.filter((word) => word && cells.includes(word))
+  if (guessed.length > 0) note(`these labels count as missing: ${listed(guessed)} (to keep one, name the missing values yourself)`)
+  return cells.map((cell) => (missing.includes(cell) ? '' : task === 'text' ? cell : cell.normalize().replace(/^(-?\d+)\.0$/, '$1')))
+}
 
 const numberIn = (cell: string): number => Number(cell.replace(/^(-?\d+),(\d+)$/, '$1.$2'))
 

@@ -15,11 +15,14 @@ export interface SourceOptions extends Pick<CellOptions, 'sheet' | 'headerRow' |
   readonly task?: TargetName | undefined
   /** Columns that are not read as files. */
   readonly ignore?: readonly (string | number)[] | undefined
+  /** The labels that mean that a row has none (default: the usual words of tables, such as NA). */
+  readonly missingValues?: readonly string[] | undefined
   /** The column by which the rows are held out. */
   readonly group?: string | undefined
   /** The facts of a trained model. They decide where the source alone would leave a choice. */
   readonly known?: {
     readonly input: InputName
+    readonly classes?: readonly string[] | undefined
     readonly column?: string | undefined
     readonly targetColumn?: string | undefined
   }
@@ -62,8 +65,9 @@ export function inSets(
   // The test images of a contest have no labels.
   const scored = (['test', 'validation'] as const).find((name) => rowsOf(name).some(({ boxes }) => boxes?.length !== 0))
   const test = scored && rowsOf(scored)
-  const others = rows.length - examples.length - (test?.length ?? 0)
-  if (others > 0) note(`files outside the training ${scored ? `and ${scored} sets` : 'set'} are left out, here ${others}`)
+  const others = rows.filter(([set]) => set === undefined || (set !== 'train' && set !== scored))
+  const used = scored ? `and ${scored} sets` : 'set'
+  if (others.length > 0) note(`files outside the training ${used} are left out, here ${others.length}, such as ${others[0][1].path}`)
   return { examples, ...(test && { test }) }
 }
 
