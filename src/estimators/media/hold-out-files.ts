@@ -17,17 +17,16 @@ interface Holding {
 export function holdOutFiles(collection: Collection, { split, seed, rows = Number.POSITIVE_INFINITY }: Holding): Collection {
   const examples = evenSample(split === undefined ? collection.examples : allExamples(collection), rows)
   if (collection.test && split === undefined) return { ...collection, examples }
-  const { test } = holdOut(standIn({ ...collection, examples }, split), present({ split, seed }))
-  if (!test && split !== undefined)
-    throw new ConfigError(`split: ${split} holds out none of the ${examples.length} rows — expected a share above 0%, and at least 5 rows`)
-  const filesOf = ({ rows: length, features }: Dataset) =>
-    Array.from({ length }, (_, row) => examples[features.values[row * features.shape[1]]])
-  if (!test) return { ...collection, examples }
   // A file with several rows must not be both trained on and scored.
+  const files = [...new Map(examples.map((example) => [example.path, example])).values()]
+  const { test } = holdOut(standIn({ ...collection, examples: files }, split), present({ split, seed }))
+  if (!test && split !== undefined)
+    throw new ConfigError(`split: ${split} holds out none of the ${files.length} files — expected a share above 0%, and at least 5 files`)
+  const filesOf = ({ rows: length, features }: Dataset) =>
+    Array.from({ length }, (_, row) => files[features.values[row * features.shape[1]]])
+  if (!test) return { ...collection, examples }
   const heldOut = new Set(filesOf(test).map(({ path }) => path))
   const rest = examples.filter(({ path }) => !heldOut.has(path))
-  if (rest.length === 0)
-    throw new ConfigError(`split: the rows of ${collection.name} repeat a few files — expected others to train on (add more files)`)
   return { ...collection, examples: rest, test: examples.filter(({ path }) => heldOut.has(path)) }
 }
 
