@@ -140,6 +140,21 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
     expect(found!.filter((value, place) => value === truth![place]).length / truth!.length).toBeGreaterThan(0.96)
   })
 
+  it('stay on the disk if they are large, with only a few in memory', async () => {
+    const withUnlabelled = Uint8Array.from({ length: 96 * 64 }, (_, place) => [0, 1, 255][place >> 11]!)
+    await sharp(withUnlabelled, { raw: { width: 96, height: 64, channels: 1 } }).toFile(at('part.png'))
+    const rows = Array.from({ length: 30 }, (_, row) => `photos/images/${row}.jpg,part.png\n`)
+    const files = await data.readCollection(write(at('parts.csv'), rows.join('')))
+    const { summary } = await runWorkload(files, {
+      imageSize: 640,
+      passes: true,
+      memory: process.memoryUsage.rss() + 900e6,
+      train: { globalBatchSize: 2 },
+      until: { steps: 1 },
+    })
+    expect(summary.score).toMatchObject({ name: 'meanIou', rows: 6 })
+  })
+
   it('give the same model after a resume', async () => {
     const start = 'run --data @photos/masks.csv --schedule constant --workers 2'
     await result(`${start} --steps 4 --out @whole`)

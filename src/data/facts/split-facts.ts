@@ -41,7 +41,9 @@ function factsOfSplit({ rows, index, first }: Split, checksValues: boolean): Spl
     normalize: { scale, shift },
   } = rows
   const isPrecise = checksValues && (features.dtype === 'float64' || features.dtype === 'int32')
-  const ranges = isPrecise && !isSparse(features) ? new ColumnRanges(widthOf(rows)) : undefined
+  // The driver keeps the facts of all splits, so the pixels of masks share one range.
+  const columns = features.dtype === 'int32' && features.shape.length > 2 ? 1 : widthOf(rows)
+  const ranges = isPrecise && !isSparse(features) ? new ColumnRanges(columns) : undefined
   const facts: SplitFacts = { index, checksums: [0, 1, 2].map(() => ({ sum: 0, bytes: 0 })), entries: 0, longestRow: 0, ranges }
   for (const { first: row, block } of tensorBlocks(features)) {
     addSums(facts, block)

@@ -12,6 +12,7 @@ import { siteBatchSize } from '../rows/site-batches.ts'
 import { batchParts } from '../program/frames.ts'
 import { declaredArrays, instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
+import { hasHugeRows } from '../rows/row-plan.ts'
 
 /** The limits of one evaluation batch: rows, and bytes of activations. */
 const evaluationLimits = { rows: 500, bytes: 2 ** 26 }
@@ -144,7 +145,10 @@ export function evaluationBatchSize(
   const activations = layerRows(job.model).reduce((sum, row) => sum + row.activationBytes, 0)
   // Sparse rows are dense in a batch, so they may be larger than all activations.
   const fitting = Math.floor(evaluationLimits.bytes / Math.max(1, activations, 4 * job.rows.width))
-  return Math.max(2, Math.min(evaluationLimits.rows, Math.max(fitting, 16), Math.ceil(evaluationRows / worldSize)))
+  return Math.max(
+    2,
+    Math.min(evaluationLimits.rows, Math.max(fitting, hasHugeRows(job.rows) ? 2 : 16), Math.ceil(evaluationRows / worldSize)),
+  )
 }
 
 /** The number of sums that the metric of a job needs in addition to the loss. */

@@ -21,6 +21,7 @@ import { bytesPerElement } from '../../base/memory/dtype.ts'
 import type { PartitionSpec } from '../job/job.ts'
 import { countEntries } from '../../data/facts/count-entries.ts'
 import { lazyWeightsOf, loadWeights, sumWeights } from '../../data/rows/lazy-weights.ts'
+import { tensorBlocks } from '../../data/disk/blocks.ts'
 
 /** The rows that a system needs on each worker: its own block, all rows, or no dataset. */
 export type RowsNeeded = 'own' | 'all' | 'none'
@@ -223,12 +224,20 @@ export function inRowOrder(values: Int32Array, { order }: Pick<RowPlan, 'order'>
 /** Counts the targets of each row that are not ignored. An unlabelled row of a dataset with classes still counts. */
 function countedPositions({ target, rows, classes }: Dataset, positions: number, order: Int32Array | undefined): number | Int32Array {
   if (positions === 1 && classes) return 1
-  const values = target?.values
-  if (!(values instanceof Int32Array && values.some((value) => value < 0))) return positions
-  const units = new Int32Array(rows)
-  for (let i = 0; i < rows; i++) {
-    const first = (order ? order[i]! : i) * positions
-    for (let j = first; j < first + positions; j++) if (values[j]! >= 0) units[i]!++
-  }
-  return units
+  if (target?.dtype !== 'int32') return positions
+  let units: Int32Array | undefined
+  for (const {
+    first,
+    block: { values },
+  } of tensorBlocks(target))
+    for (let at = 0; at < values.length; at++) {
+      if (values[at]! >= 0) continue
+      units ??= new Int32Array(rows).fill(positions)
+      units[first + Math.floor(at / positions)]!--
+    }
+  if (!units) return positions
+  return order ? order.map((row) => units[row]!) : units
 }
+
+/** Whether the rows are as large as a photo of 300 × 300 pixels. A network then needs much memory for each, and holds only a few at once. */
+export const hasHugeRows = ({ width, isSparse }: RowPlan): boolean => !isSparse && width > 2 ** 18

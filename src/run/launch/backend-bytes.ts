@@ -3,6 +3,7 @@ import { largeModelBytes } from '../../data/disk/disk-arrays.ts'
 import { frameRows } from '../../engine/buffers/buffers.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { runsOf } from '../../engine/program/frames.ts'
+import { hasHugeRows } from '../../engine/rows/row-plan.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
 import { workingBytes } from '../../nn/graph/working-bytes.ts'
 import type { Spread } from './spread.ts'
@@ -23,9 +24,9 @@ export function rankWorkingBytes(job: TrainJob, workers: number, rank: number): 
   return Math.max(0, ...runs.map(({ graph, start, end }) => workingBytes(graph, end - start)))
 }
 
-/** An estimate for each worker of a large split model, and 0 for other runs. */
+/** An estimate for each worker of a large split model or of huge rows, and 0 for other runs. */
 export function backendBytes(job: TrainJob, { workers, threadsPerProcess, fabric }: Spread): number {
-  if (fabric === 'virtual' || !isLargeAndSplit(job, workers)) return 0
+  if (fabric === 'virtual' || !(isLargeAndSplit(job, workers) || hasHugeRows(job.rows))) return 0
   const largestBytes = 4 * Math.max(...job.layout.ranges.map(({ length }) => length))
   return codeBytes / threadsPerProcess + weightCopies * largestBytes + rankWorkingBytes(job, workers, 0)
 }

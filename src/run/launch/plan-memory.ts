@@ -8,9 +8,10 @@ import { formatBytes, grouped } from '../../base/text/format.ts'
 import { maximumSegmentBytes } from '../../base/memory/segment.ts'
 import { evaluationBatchSize } from '../../engine/buffers/buffers.ts'
 import type { Job, JobRows } from '../../engine/job/job.ts'
-import { rowBytesOf, type RowPlan, type TakesPasses } from '../../engine/rows/row-plan.ts'
+import { hasHugeRows, rowBytesOf, type RowPlan, type TakesPasses } from '../../engine/rows/row-plan.ts'
 import { layOutProcess, type NeededRows, type ProcessNeeds } from '../../engine/rows/row-layout.ts'
 import { windowStep } from '../../engine/rows/row-window.ts'
+import { sumOf } from '../../base/sums.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Spread } from './spread.ts'
 import { type HostRoom, hostRooms } from './host-rooms.ts'
@@ -172,13 +173,21 @@ const mostGrowth = 32
 function inPasses<J extends Job>({ job, takesPasses }: MemoryQuestion<J>): J | undefined {
   const stored = ({ entries, ...plan }: RowPlan): RowPlan => (entries && takesPasses === 'sparse' ? { ...plan, entries } : plan)
   if (!takesPasses || rowBytesOf(stored(job.rows)) > mostGrowth * rowBytesOf(job.rows)) return undefined
-  return withPlans(job, (plan) => {
+  return withPlans(job, (given) => {
+    const plan = withEvenMasks(given)
     if (plan.visits || plan.units instanceof Int32Array) return plan
     const bytes = windowBytes[takesPasses === 'shuffled' && plan === job.rows ? 'shuffled' : 'ordered']
     const batchRows = job.kind !== 'train' ? 1 : plan === job.rows ? job.globalBatchSize : evaluationBatchSize(job, Infinity, 1)
     const rows = Math.max(batchRows, Math.min(plan.rows, bytes / rowBytesOf(stored(plan))))
-    return { ...stored(plan), windowRows: Math.ceil(rows / windowStep) * windowStep }
+    const step = job.kind === 'train' && hasHugeRows(plan) ? batchRows : windowStep
+    return { ...stored(plan), windowRows: Math.ceil(rows / step) * step }
   })
+}
+
+/** Passes need the same number of targets in every row. So each mask of an image counts with the average number of labelled pixels. */
+function withEvenMasks(plan: RowPlan): RowPlan {
+  const { units, featureDtype, targetWidth, rows } = plan
+  return units instanceof Int32Array && featureDtype === 'uint8' && targetWidth > 1 ? { ...plan, units: sumOf(units) / rows } : plan
 }
 
 /** A job with `factor` times as many rows. It serves only to count memory. */
