@@ -291,6 +291,8 @@ it('autofit', long, async () => {
     estimator: { value: 'svm', rejected: 'needs a search' },
     embed: { value: './encoder', rejected: /text/ },
     embedColumns: { value: ['x0'], rejected: 'no encoder' },
+    task: { value: 'links', rejected: /edges/ },
+    within: { value: 'x0', rejected: /ranking/ },
     weight: { value: 'trust', rejected: 'weight: unknown column' },
     system: { value: 'bsp', rejected: 'no effect' },
   }

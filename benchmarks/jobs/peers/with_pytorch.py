@@ -2,7 +2,6 @@
 import contextlib
 import csv
 import json
-import os
 import random
 import sys
 import wave
@@ -186,10 +185,9 @@ class Boxes:
 def fit(task):
     random.shuffle(task.rows)
     test, train = task.rows[: len(task.rows) // 5], task.rows[len(task.rows) // 5 :]
-    loaders = int(os.environ.get('LOADERS', 1))
-    torch.set_num_threads(int(os.environ.get('THREADS', 1)))
+    torch.set_num_threads(2)
     rows = torch.utils.data.Subset(task, train)
-    loader = torch.utils.data.DataLoader(rows, task.batch, shuffle=True, num_workers=loaders, persistent_workers=loaders > 0)
+    loader = torch.utils.data.DataLoader(rows, task.batch, shuffle=True)
     model = task.model.to(memory_format=torch.channels_last)
     optimizer = torch.optim.AdamW(model.parameters(), 0.005, weight_decay=0.05, fused=True)
     steps = files['epochs'] * len(loader)
