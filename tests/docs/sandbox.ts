@@ -36,6 +36,8 @@ export async function enterSandbox(name: string): Promise<string> {
   await writePictures()
   await writePhotos('photos', 6)
   copyFileSync(writeRecordings('words', 15), 'recordings.csv')
+  copyFileSync('recordings.csv', 'new-recordings.csv')
+  copyFileSync('photos/annotations.json', 'photos/test.json')
   writeFileSync('new.wav', wav(tones('ab')))
   writeModels()
   await writePipeline()

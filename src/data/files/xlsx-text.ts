@@ -6,6 +6,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { textOfDays } from '../dates/day-count.ts'
 import { mostTextBytes } from './whole-limit.ts'
+import { elements, requireEnd, withoutEntities, xmlAttribute } from './xml.ts'
 
 /** A sheet as CSV text, and the names of the other sheets. */
 export interface SheetText {
@@ -25,44 +26,17 @@ const [mostRows, mostColumns] = [2 ** 20, 2 ** 14]
 /** Empty cells inside a table take memory, but no room in the file. */
 const mostCells = 2 ** 27
 
-const patterns = new Map<string, RegExp>()
-
-function pattern(source: string, flags: string): RegExp {
-  const known = patterns.get(source) ?? new RegExp(source, flags)
-  patterns.set(source, known)
-  return known
-}
-
-/** Finds all XML elements with this name and any namespace prefix. Each match has the attributes and the content. */
-function elements(xml: string, name: string): RegExpExecArray[] {
-  const found = [...xml.matchAll(pattern(`<(?:\\w+:)?${name}\\b([^<>]*?)(?:/>|>([\\s\\S]*?)(?:</(?:\\w+:)?${name}>|($)))`, 'g'))]
-  requireEnd(found.at(-1)?.[3])
-  return found
-}
-
-/** An element without an end tag matches up to the end of the text, because failing there for each element would take quadratic time. */
-function requireEnd(endOfText: string | undefined): void {
-  if (endOfText !== undefined) throw new Error('an XML element that does not end')
-}
-
-function attribute(attributes: string, name: string): string | undefined {
-  const match = pattern(`(?:^|\\s)${name}=(?:"([^"]*)"|'([^']*)')`, '').exec(attributes)
-  const found = match?.[1] ?? match?.[2]
-  return found === undefined ? undefined : plain(found)
-}
-
-const entities: Readonly<Record<string, string>> = { lt: '<', gt: '>', amp: '&', quot: '"', apos: "'" }
-
 const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
 
-/** Decodes XML entities, and Excel's escapes for control characters. */
-function plain(text: string): string {
-  if (!text.includes('&') && !text.includes('_x')) return text
-  return text
-    .replaceAll(/&(?:#x([\da-f]+)|#(\d+)|(\w+));/gi, (all, hex?: string, digits?: string, name?: string) =>
-      name === undefined ? String.fromCodePoint(hex === undefined ? Number(digits) : Number.parseInt(hex, 16)) : (entities[name] ?? all),
-    )
-    .replaceAll(/_x([\dA-F]{4})_/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
+/** Decodes Excel's escapes for control characters. */
+const withControls = (text: string): string =>
+  text.includes('_x') ? text.replaceAll(/_x([\dA-F]{4})_/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16))) : text
+
+const plain = (text: string): string => withControls(withoutEntities(text))
+
+function attribute(attributes: string, name: string): string | undefined {
+  const found = xmlAttribute(attributes, name)
+  return found === undefined ? undefined : withControls(found)
 }
 
 /** The text in an element, without the phonetic guides of Japanese words. */

@@ -27,12 +27,21 @@ describe('a table of paths', () => {
     ['Windows paths', 'list.csv', '\ufeffpath;word\r\nclips\\1.wav;yes\r\nclips\\2.WAV;no\r\n'],
     ['paths of another machine', 'list.csv', 'path,word\nC:\\Users\\me\\clips\\1.wav,yes\nC:\\Users\\me\\clips\\2.WAV,no\n'],
     ['no header', 'list.csv', 'clips/1.wav,yes\nclips/2.WAV,no\n'],
+    ['a space between the path and the label', 'list.txt', 'clips/1.wav yes\nclips/2.WAV no\n'],
     ['names without their folder, in the last column', 'meta/list.tsv', 'word\tfile\nyes\t1.wav\nno\t2.WAV\n'],
     ['a row without a label', 'list.jsonl', '{"a":"clips/1.wav","b":"yes"}\n{"a":"clips/1.wav"}\n{"a":"clips/2.WAV","b":"no"}\n'],
   ])('may have %s', async (_, name, text) => {
     const folder = folderWith('clips/1.wav clips/2.WAV', { [name]: text })
     expect(await namesFiles(join(folder, name), {})).toBe(true)
     expect((await open(folder, name)).rows).toEqual(['clips/1.wav yes', 'clips/2.WAV no'])
+  })
+
+  it.each([
+    ['my clip.wav good morning', 'my clip.wav'],
+    ['train/1.png trainannot/1.png', 'train/1.png trainannot/1.png'],
+  ])('may have the line %s', async (line, files) => {
+    const folder = folderWith(files, { 'my clip.wav': '', 'list.txt': `${line}\n${line}\n` })
+    expect((await open(folder, 'list.txt')).rows).toEqual([line, line])
   })
 
   it('names the line of a missing file, although another folder has one of that name', async () => {
@@ -100,6 +109,8 @@ describe('folders', () => {
     'images/img_1.png masks/img_1_mask.png',
     'JPEGImages/1.jpg SegmentationClass/1.png',
     't1/train_images/1.jpg t1/train_masks/1.gif',
+    'train/1.jpg train_masks/1_mask.gif',
+    'train/1.png trainannot/1.png',
   ])('pair %s', async (files) => expect((await open(folderWith(files))).rows).toEqual([files]))
 
   it('stay with the reader of images if they are classes', async () => {
@@ -125,15 +136,57 @@ describe('boxes', () => {
     await expect(open(yolo(`\n${line}`))).rejects.toThrow('1.txt line 2: ')
   })
 
+  it('come from a table with one row for each, unless a corner is the target', async () => {
+    const table = 'filename,class,xmin,ymin,xmax,ymax\n1.jpg,cat,1,2,5,8\n2.jpg,,,,,\n1.jpg,dog,9,9,3,4\n'
+    const folder = folderWith('images/1.jpg images/2.jpg', { 'data/boxes.csv': table, 'data/bad.csv': `${table}2.jpg,cat,1,,3,4\n` })
+    const boxes = [
+      { class: 'cat', x: 1, y: 2, width: 4, height: 6 },
+      { class: 'dog', x: 3, y: 4, width: 6, height: 5 },
+    ]
+    expect(await open(folder, 'data/boxes.csv')).toMatchObject({ target: 'boxes', examples: [{ boxes }, { boxes: [] }] })
+    expect(await open(folder, 'data/boxes.csv', { target: 'xmin', task: 'values' })).toMatchObject({ target: 'values' })
+    await expect(open(folder, 'data/bad.csv')).rejects.toThrow('bad.csv line 5: the box cannot be read')
+  })
+
+  it('must be in pixels, unless YOLO has them', async () => {
+    const folder = folderWith('1.jpg', { 'boxes.csv': 'file,x1,y1,x2,y2\n1.jpg,0.1,0.2,0.5,1\n' })
+    await expect(open(folder, 'boxes.csv')).rejects.toThrow('expected pixels, got 0 to 1')
+  })
+
+  describe('of Pascal VOC', () => {
+    const corners = (x: number) => `<bndbox><xmax>${x + 4}</xmax><xmin>${x}</xmin><ymin>2</ymin><ymax>8.5</ymax></bndbox>`
+    const xml = (name: string) =>
+      `<annotation><source><annotation>VOC</annotation></source><owner><name>Ada</name></owner><size><width>0</width></size>
+      <object><part><name>hand</name>${corners(7)}</part><name> ${name} </name>${corners(1)}</object></annotation>\r\n`
+    const boxes = (name: string) => [{ class: name, x: 1, y: 2, width: 4, height: 6.5 }]
+
+    it('follow the lists of the sets, and leave out the parts of an object', async () => {
+      const lists = { 'ImageSets/Main/train.txt': '1\n', 'ImageSets/Main/val.txt': '2\n' }
+      const labels = { 'Annotations/1.xml': xml('R&amp;D'), 'Annotations/2.xml': xml('cat') }
+      const found = await open(folderWith('JPEGImages/1.jpg JPEGImages/2.jpg JPEGImages/3.jpg', { ...lists, ...labels }))
+      expect(found).toMatchObject({ examples: [{ boxes: boxes('R&D') }], test: [{ boxes: boxes('cat') }] })
+      expect(found.notes).toContain('left out, here 1')
+    })
+
+    it('belong to the image beside them if names repeat', async () => {
+      const { examples } = await open(folderWith('a/1.jpg b/1.jpg', { 'a/1.xml': xml('cat'), 'b/1.xml': xml('dog') }))
+      expect(examples).toMatchObject([{ boxes: boxes('cat') }, { boxes: boxes('dog') }])
+    })
+
+    it.each([xml('cat').slice(0, -20), xml(''), xml('cat').replaceAll('8.5', '')])('name a damaged file %#', async (text) => {
+      await expect(open(folderWith('1.jpg', { '1.xml': text }))).rejects.toThrow(/^voc: .*1.xml: .* cannot be read/)
+    })
+  })
+
   it('come from COCO with any ids, and from the folder that has the name of the list', async () => {
     const content = {
       images: [{ id: 'a', file_name: '1.jpg', width: -1, height: -1 }],
-      annotations: ['a', 'gone'].map((id) => ({ image_id: id, category_id: '90', bbox: [0.75, 0.25, -0.5, 0.5] })),
+      annotations: ['a', 'gone'].map((id) => ({ image_id: id, category_id: '90', bbox: [75, 25, -50, 50] })),
       categories: [{ id: 90, name: 'cat' }],
     }
     const folder = folderWith('train/1.jpg val/1.jpg', { 'annotations/instances_val.json': JSON.stringify(content, null, 2) })
     const { examples, notes } = await open(folder, 'annotations/instances_val.json')
-    expect(examples).toMatchObject([{ path: join(folder, 'val/1.jpg'), boxes: [cat] }])
+    expect(examples).toMatchObject([{ path: join(folder, 'val/1.jpg'), boxes: [{ class: 'cat', x: 25, y: 25, width: 50, height: 50 }] }])
     expect((await open(folder)).examples).toEqual(examples)
     expect(notes).toContain('left out, here 1')
   })

@@ -1,16 +1,17 @@
 /** Recognises the source of a collection. */
 import { statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { ConfigError, TuttiError } from '../../base/errors.ts'
+import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { filesFrom } from '../files/folder-entries.ts'
 import { isFolder } from '../files/part-files.ts'
 import { type Collection, fileNouns, inputNameOf } from './collection.ts'
 import { forWorkers } from './media-file.ts'
-import { findCocoFolders, looksLikeCoco, readCoco } from './sources/coco.ts'
+import { findCocoFolders, isCoco, looksLikeCoco, readCoco } from './sources/coco.ts'
 import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
 import { findPathTable } from './sources/path-table.ts'
 import { headOf, isFile, joinLists, type ReadSource, setOfFolder, type SourceOptions } from './sources/source.ts'
+import { findVocFolder } from './sources/voc.ts'
 import { findYoloFolder, readYoloSettings, yamlFile } from './sources/yolo.ts'
 
 /** The paths in a binary table can only be seen by decoding it, which would delay every large table. */
@@ -30,6 +31,11 @@ export async function namesFiles(path: string, options: Omit<SourceOptions, 'not
   }
 }
 
+/** Whether a path is a collection that is no table. */
+export async function listsFiles(path: string): Promise<boolean> {
+  return (await namesFiles(path, {})) && (isFolder(path) || yamlFile.test(path) || (await isCoco(path)))
+}
+
 /** Lists the files and their labels. @throws {DataError} with the row, if a file is missing */
 export async function openCollection(path: string, options: SourceOptions): Promise<Collection> {
   const read = await findSource(path, options, true)
@@ -39,6 +45,7 @@ export async function openCollection(path: string, options: SourceOptions): Prom
   }
   const collection = await read()
   requireFit(collection, options)
+  requirePixels(collection)
   const { examples, test } = collection
   return { ...collection, examples: examples.map(forWorkers), ...(test && { test: test.map(forWorkers) }) }
 }
@@ -78,7 +85,8 @@ async function findBoxesOrMasks(folder: string, files: readonly string[], option
   const boxes = (await findCocoFolders(folder, files, options)) ?? findYoloFolder(folder, files, options)
   if (boxes && masks && !options.task)
     options.note(`${basename(folder)} has boxes and masks, and the model learns the boxes (for the masks, list them in a table)`)
-  return boxes ?? masks
+  if (boxes || (masks && options.task !== 'boxes')) return boxes ?? masks
+  return findVocFolder(folder, files, options) ?? masks
 }
 
 const tableOptions = {
@@ -104,4 +112,11 @@ function requireFit({ name, input, target, column }: Collection, options: Source
     throw new ConfigError(
       faultText(`data: the task ${target} does not fit ${name}`, `${fileNouns[needed]}s`, `${fileNouns[input]}s`, 'check the target'),
     )
+}
+
+/** Only YOLO has boxes in fractions of the image. In other formats, they would all be smaller than a pixel. */
+function requirePixels({ name, examples }: Collection): void {
+  const boxes = examples.flatMap(({ boxes: own = [], frame }) => (frame?.width === 1 ? [] : own))
+  if (boxes.length === 0 || boxes.some(({ x, y, width, height }) => Math.max(x, y, width, height) > 1)) return
+  throw new DataError(faultText(`data: the boxes of ${name} are too small`, 'pixels', '0 to 1', 'multiply them by the size of the image'))
 }

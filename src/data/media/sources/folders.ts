@@ -8,8 +8,8 @@ import { inSets, partsOfPath, type ReadSource, type SetName, setOfFile, setOfFol
 
 const imageFolder = /^(?:(\w+)[_-])?(?:(?:jpeg)?images?|imgs?|img_dir|photos)$/i
 /** If a collection has several of these, the first one has the classes of the pixels. */
-const maskFolders = ['masks?|segmentationclass', 'labels?|gt|ground_?truths?|segmentations?', 'annotations?|ann_dir'].map(
-  (names) => new RegExp(`^(?:(\\w+?)[_-])??(?:${names})$`, 'i'),
+const maskFolders = ['masks?|segmentationclass', 'labels?|gt|ground_?truths?|segmentations?', 'annot(?:ations?)?|ann_dir'].map(
+  (names) => new RegExp(`^(\\w+?(?=[_-])|train|val|test)??[_-]?(?:${names})$`, 'i'),
 )
 const roleInName = /[_-](image|img|sat|mask|label|gt|seg|segmentation|annotation|l)$|^(image|img|mask|label)[_-]/gi
 
@@ -22,10 +22,14 @@ function byKey(images: readonly string[], role: RegExp): [key: string, file: str
   })
 }
 
+const isDirectlyInSet = (file: string): boolean => setOfFolder(basename(dirname(file))) !== undefined
+
 /** @param files - Relative to the folder */
 export function findMaskFolders(folder: string, files: readonly string[], { note }: SourceOptions): ReadSource | undefined {
   const all = files.filter((file) => imageFile.test(file))
-  const images = byKey(all, imageFolder)
+  const named = byKey(all, imageFolder)
+  // Otherwise the images may be directly in `train`, beside `train_masks`.
+  const images = named.length > 0 ? named : byKey(all.filter(isDirectlyInSet), /^(.*)$/)
   if (images.length === 0) return undefined
   const masks = maskFolders
     .map((role) => new Map(byKey(all, role)))

@@ -1,54 +1,15 @@
 /** A table with a column of paths. */
 import { basename } from 'node:path'
 import { ConfigError, DataError } from '../../../base/errors.ts'
-import { present } from '../../../base/present.ts'
 import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { excerpt } from '../../files/file-fault.ts'
-import { columnIndex, missingWords } from '../../readers/table-columns.ts'
-import { cellBlocks } from '../../tables/cell-blocks.ts'
-import { cellAt } from '../../tables/cells.ts'
-import { textOf } from '../../tables/columns.ts'
+import { missingWords } from '../../readers/table-columns.ts'
 import { type Collection, evenSample, type Example, fileNouns, type InputName, inputNameOf, type TargetName } from '../collection.ts'
-import type { MediaFile } from '../media-file.ts'
+import { boxesOfTable } from './box-table.ts'
 import { isFile, pathRule, type ReadSource, type SourceOptions } from './source.ts'
-
-interface Table {
-  readonly path: string
-  /** The cells of each column by its name. */
-  readonly columns: Map<string, string[]>
-  readonly places: string[]
-  readonly hasHeader: boolean
-}
-
-/** The usual guess of a header needs numbers. Here, the first line is one unless it names a file. */
-async function readTable(path: string, options: SourceOptions, mostRows = Number.POSITIVE_INFINITY): Promise<Table> {
-  const { sheet, headerRow, encoding, delimiter, header = true } = options
-  const table: Table = { path, columns: new Map(), places: [], hasHeader: header !== false }
-  const { columns, places } = table
-  for await (const { names, rows, cellsAt, lines } of cellBlocks(path, present({ sheet, headerRow, encoding, delimiter, header }))) {
-    if (header && names.some(inputNameOf)) return await readTable(path, { ...options, header: false }, mostRows)
-    const first = places.length
-    for (const [at, name] of names.entries()) {
-      const [cells, texts] = [cellsAt(at), columns.get(name) ?? []]
-      for (let row = 0; row < rows; row++) texts[first + row] = Number.isNaN(cellAt(cells, row)) ? '' : textOf(cellAt(cells, row)).trim()
-      columns.set(name, texts)
-    }
-    for (const number of lines?.() ?? upTo(rows).map((row) => first + row + 1))
-      places.push(`${basename(path)} ${lines ? 'line' : 'row'} ${number}`)
-    if (places.length >= mostRows) break
-  }
-  return table
-}
-
-const filledCells = ({ columns }: Table, name: string): string[] => columns.get(name)!.filter(Boolean)
-
-function columnNamed({ columns }: Table, option: string, column: string | number): string {
-  const names = [...columns.keys()]
-  const place = columns.has(String(column)) ? column : column === 'first' ? 0 : column === 'last' ? -1 : column
-  return names[columnIndex(option, place, names.length, names)]
-}
+import { address, columnNamed, fileIn, filledCells, numberIn, readTable, type Table } from './text-table.ts'
 
 /** The kind of the files that most cells of a column name. */
 function kindOfColumn(table: Table, name: string): InputName | undefined {
@@ -59,8 +20,6 @@ function kindOfColumn(table: Table, name: string): InputName | undefined {
 /** Browsers record sound into the containers of clips. */
 const inputOf = (kind: InputName, { known, task }: SourceOptions): InputName =>
   kind === 'video' && (known?.input === 'audio' || task === 'text') ? 'audio' : kind
-
-const address = /^\w{2,}:\/\//
 
 const looksLikeMasks = (name: string): boolean => /mask|label|annot|seg|truth/i.test(name)
 
@@ -95,7 +54,11 @@ export async function findPathTable(path: string, options: SourceOptions, isRequ
   const mostColumns = candidates.some((name) => kindOfColumn(start, name) !== 'image') ? 3 : 2
   const isCertain = isRequired || (start.columns.size <= mostColumns && !hasAddresses)
   const column = candidates.find((name) => hasFiles(start, name)) ?? (isCertain ? candidates[0] : undefined)
-  return column === undefined ? undefined : async () => collectionOf(await readTable(path, options), column, options)
+  if (column === undefined) return undefined
+  return async () => {
+    const table = await readTable(path, options)
+    return (kindOfColumn(table, column) === 'image' && boxesOfTable(table, column, options)) || collectionOf(table, column, options)
+  }
 }
 
 /** The files of a table without labels. @throws {ConfigError} if no column has files that the model reads */
@@ -105,16 +68,6 @@ export async function filesOfTable(path: string, options: SourceOptions & Requir
   if (column !== undefined) return upTo(table.places.length).map(fileIn(table, column))
   const what = `predict: ${basename(path)} names no ${fileNouns[options.known.input]}s`
   throw new ConfigError(faultText(what, 'a column of paths', listed([...table.columns.keys()]), 'write each path with its ending'))
-}
-
-function fileIn(table: Table, column: string): (row: number) => MediaFile {
-  const localPath = pathRule(table.path, filledCells(table, column))
-  return (row) => {
-    const [cell, place] = [table.columns.get(column)![row], table.places[row]]
-    if (cell && !address.test(cell) && !cell.includes('\0')) return { path: localPath(cell), place }
-    const [got, fix] = cell ? [excerpt(cell), 'download the file first'] : ['an empty cell', 'fill it, or remove the row']
-    throw new DataError(faultText(`data: ${place}: the column ${column} names no file`, 'a local path', got, fix))
-  }
 }
 
 function collectionOf(table: Table, column: string, options: SourceOptions): Collection {
@@ -129,7 +82,7 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
   const hasMasks = kindOfColumn(table, targetColumn) === 'image'
   const target = hasMasks ? 'mask' : (options.task ?? taskOf(labels.filter(Boolean), input))
   if (target === 'boxes' || (target === 'mask' && !hasMasks)) {
-    const expected = target === 'mask' ? 'a column with their paths' : "COCO JSON, or folders in YOLO's format"
+    const expected = target === 'mask' ? 'a column with their paths' : 'the columns xmin, ymin, xmax and ymax'
     throw new ConfigError(
       faultText(`data: ${name} has no ${target === 'mask' ? 'masks' : target}`, expected, targetColumn, 'check the file'),
     )
@@ -164,8 +117,6 @@ function labelsOf(cells: readonly string[], { task, known, missingValues, note }
   if (guessed.length > 0) note(`these labels count as missing: ${listed(guessed)} (to keep one, name the missing values yourself)`)
   return cells.map((cell) => (missing.includes(cell) ? '' : task === 'text' ? cell : cell.normalize().replace(/^(-?\d+)\.0$/, '$1')))
 }
-
-const numberIn = (cell: string): number => Number(cell.replace(/^(-?\d+),(\d+)$/, '$1.$2'))
 
 function numberText(cell: string, place: string): string {
   if (Number.isFinite(numberIn(cell))) return String(numberIn(cell))

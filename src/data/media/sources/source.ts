@@ -1,5 +1,5 @@
 /** The options and helpers that all sources of collections share. */
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { subfolders } from '../../files/folder-entries.ts'
 import type { CellOptions } from '../../tables/cell-blocks.ts'
@@ -7,7 +7,7 @@ import { type Collection, evenSample, type Example, type InputName, type TargetN
 import { readHead } from '../../files/byte-stream.ts'
 import { markedEncoding } from '../../files/text-bytes.ts'
 import { listed } from '../../../base/text/fault-text.ts'
-import { faultAt } from '../../files/file-fault.ts'
+import { faultAt, openFault } from '../../files/file-fault.ts'
 
 export interface SourceOptions extends Pick<CellOptions, 'sheet' | 'headerRow' | 'encoding' | 'delimiter' | 'header'> {
   /** The column of the labels (default: the last one that has no inputs). */
@@ -99,7 +99,9 @@ export function pathRule(list: string, paths: readonly string[]): (path: string)
 /** Groups of equally likely folders, from the most likely. `instances_val2017.json` belongs to `val2017`, and `val.csv` to `valid`. */
 function foldersNear(folder: string, list: string): string[][] {
   const below = (path: string): string[] => subfolders(path).map((name) => join(path, name))
-  const roots = /^(annotations?|labels?|meta(data)?|etc|splits?|lists?)$/i.test(basename(folder)) ? [folder, dirname(folder)] : [folder]
+  const roots = /^(annotations?|labels?|meta(data)?|etc|data|splits?|lists?)$/i.test(basename(folder))
+    ? [folder, dirname(folder)]
+    : [folder]
   const inner = roots.flatMap(below).flatMap((path) => (/^(images|audio|videos)$/i.test(basename(path)) ? [path, ...below(path)] : path))
   const ofSet = inner.filter((path) => setInName(list) && setInName(basename(path)) === setInName(list))
   return [[folder], [process.cwd()], [dirname(folder)], ofSet, inner.slice(0, 50)]
@@ -140,3 +142,17 @@ export async function joinLists(
   const largest = parts.reduce((a, b) => (b.examples.length > a.examples.length ? b : a))
   return { ...largest, name: basename(folder), ...inSets(rows, note) }
 }
+
+export function textIn(path: string): string {
+  try {
+    const bytes = readFileSync(path)
+    return new TextDecoder(markedEncoding(bytes)).decode(bytes)
+  } catch (error) {
+    throw openFault(path, error)
+  }
+}
+
+export const linesIn = (path: string): string[] =>
+  textIn(path)
+    .split(/\r\n?|\n/)
+    .map((line) => line.trim())

@@ -1,22 +1,23 @@
 /** Boxes in YOLO's format: a text file for each image, with the class, the centre and the size of one box in each line, from 0 to 1. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { asFileFault, excerpt, faultAt, openFault } from '../../files/file-fault.ts'
+import { asFileFault, excerpt, faultAt } from '../../files/file-fault.ts'
 import { entriesOf, filesFrom } from '../../files/folder-entries.ts'
 import { imageFile, isFolder } from '../../files/part-files.ts'
-import { markedEncoding } from '../../files/text-bytes.ts'
 import type { Box } from '../../metrics/box-precision.ts'
 import { type Collection, evenSample, type Example } from '../collection.ts'
 import { boundsOf } from './coco.ts'
 import {
   inSets,
   isFile,
+  linesIn,
   partsOfPath,
   pathRule,
   type ReadSource,
   type SetName,
   setOfFile,
   type SourceOptions,
+  textIn,
   withoutEnding,
 } from './source.ts'
 
@@ -25,20 +26,6 @@ const namesFile = /^(classes\.txt|.*\.names|.*\.labels)$/i
 
 type Names = ReadonlyMap<string, string>
 type Images = readonly (readonly [SetName | undefined, string])[]
-
-function textIn(path: string): string {
-  try {
-    const bytes = readFileSync(path)
-    return new TextDecoder(markedEncoding(bytes)).decode(bytes)
-  } catch (error) {
-    throw openFault(path, error)
-  }
-}
-
-const linesIn = (path: string): string[] =>
-  textIn(path)
-    .split(/\r\n?|\n/)
-    .map((line) => line.trim())
 
 /** The labels are in a folder `labels` in the place of the last `images`, or beside the image. */
 function labelFileOf(image: string): string | undefined {
