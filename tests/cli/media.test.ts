@@ -63,6 +63,17 @@ describe('spoken words', () => {
     },
   )
 
+  it('get a note if they are silent, or if the model has learned from them', async () => {
+    write(at('quiet.wav'), wav(tones('ab').map((sample) => sample / 500)))
+    expect((await result('predict @of-words @quiet.wav')).notes.join()).toMatch(/are silent.*quiet.wav/)
+    expect((await command('predict @of-words @new/x.wav')).stderr).not.toContain('silent')
+    expect((await command('evaluate @of-words @words/list.csv --out @own-scores')).stderr).toContain('the score is too good')
+  })
+
+  it('are no table for tutti fit', async () => {
+    expect((await command('fit @words --out @no-fit')).stderr).toContain('use tutti run --data')
+  })
+
   it('are learned by federated clients, and explained', slow, async () => {
     const { score } = await result('run --data @words --system fl-fedavg --set clients=2 --steps 10 --out @of-clients')
     expect(score.value).toBeGreaterThan(0.8)
@@ -83,6 +94,8 @@ describe('spoken words', () => {
     const [post, file] = [await server('of-words'), readFileSync(at('new/x.wav'))]
     const expected = { predictions: [{ classes: [{ class: 'cad' }] }] }
     expect(await post(file, '/predict', { 'content-type': 'audio/wav' })).toMatchObject(expected)
+    expect(await post(file, '/predict', { 'content-type': 'application/x-www-form-urlencoded' })).toMatchObject(expected)
+    expect(await post(file, '/predict', { 'content-type': 'multipart/form-data' })).toMatchObject({ status: 400 })
     expect(await post([{ audio: file.toString('base64') }])).toMatchObject(expected)
     expect(await post([at('new/x.wav')])).toMatchObject({ status: 400 })
   })

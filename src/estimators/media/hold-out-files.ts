@@ -2,6 +2,7 @@ import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
 import { allExamples, type Collection, evenSample } from '../../data/media/collection.ts'
 import { present } from '../../base/present.ts'
 import { ConfigError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { holdOut } from '../model-selection/hold-out.ts'
 import { parseSplit } from '../model-selection/split-rule.ts'
@@ -17,6 +18,10 @@ interface Holding {
 export function holdOutFiles(collection: Collection, { split, seed, rows = Number.POSITIVE_INFINITY }: Holding): Collection {
   const examples = evenSample(split === undefined ? collection.examples : allExamples(collection), rows)
   if (collection.test && split === undefined) return { ...collection, examples }
+  if (collection.target === 'classes' && collection.column === undefined && parseSplit(split).kind === 'last') {
+    const what = `split: the last files of ${collection.name} would all have one class`
+    throw new ConfigError(faultText(what, 'a table in the order of time', 'folders', 'use random, or list the files in a table'))
+  }
   // A file with several rows must not be both trained on and scored.
   const files = [...new Map(examples.map((example) => [example.path, example])).values()]
   const { test } = holdOut(standIn({ ...collection, examples: files }, split), present({ split, seed }))

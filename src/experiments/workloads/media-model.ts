@@ -3,7 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { longestSide } from '../../data/image-resize.ts'
-import { type Collection, fileNouns } from '../../data/media/collection.ts'
+import { allExamples, type Collection, fileNouns } from '../../data/media/collection.ts'
 import { inputKinds } from '../../data/media/inputs/index.ts'
 import type { MediaInput } from '../../data/media/inputs/input-kind.ts'
 import { targetKinds } from '../../data/media/targets/index.ts'
@@ -54,7 +54,8 @@ export async function mediaModel(
   const { model, values } = needsHead ? withPixelHead(start, labels, unit) : start
   if (!isPlain || outputOf(model).length > 2) requireOutput(model, labels)
   const target = { ...labels, output: outputOf(model).slice(1).map(Number) }
-  const media = { input, ...present({ column: collection.column, targetColumn: collection.targetColumn }) }
+  const source = { name: collection.name, files: allExamples(collection).length }
+  const media = { input, source, ...present({ column: collection.column, targetColumn: collection.targetColumn }) }
   const table = isPlain ? { ...start.table, media } : { ...present({ origin: start.origin }), media: { ...media, target } }
   return { network: new TrainedModel(model, values, table), input, target }
 }

@@ -1,7 +1,7 @@
 /** Predicts recordings, images and clips: decodes each file, runs the network, and interprets its output. */
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
-import { faultText } from '../../base/text/fault-text.ts'
+import { faultText, listed } from '../../base/text/fault-text.ts'
 import { GrowableArray } from '../../data/growable-array.ts'
 import { fileNouns, inGroups } from '../../data/media/collection.ts'
 import { fileDecoder } from '../../data/media/inputs/index.ts'
@@ -57,6 +57,7 @@ export async function answerFiles(
   const decode = fileDecoder(input, target?.kind !== 'text' ? 'loudest' : interpret ? 'cut' : 'whole')
   const broken = new BrokenFiles(fileNouns[input.kind])
   const [values, findings, answered] = [new GrowableArray('float32'), [] as Finding[], [] as AnsweredFile[]]
+  const silent: string[] = []
   for (const group of inGroups(files, groupRows)) {
     const rows: (Decoded & AnsweredFile)[] = []
     for (const file of group) {
@@ -71,7 +72,8 @@ export async function answerFiles(
       const width = all.length / parts.length
       outputs.push(...parts.map((_, row) => all.subarray(row * width, (row + 1) * width)))
     }
-    for (const { parts, ...row } of rows) {
+    for (const { parts, isSilent, ...row } of rows) {
+      if (isSilent?.()) silent.push(row.file.path)
       const own = outputs.splice(0, parts.length)
       if (interpret) findings.push(interpret(own, target!, row.extent!, minScore))
       else values.append(own[0]!)
@@ -79,6 +81,7 @@ export async function answerFiles(
     }
   }
   if (broken.note !== undefined) notes.say(broken.note)
+  if (silent.length > 0) notes.say(`these recordings are silent or too short, so their predictions mean nothing: ${listed(silent)}`)
   return { rows: answered.length, values: values.toArray(), files: answered, ...(interpret && { findings }) }
 }
 

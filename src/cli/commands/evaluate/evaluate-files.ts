@@ -34,7 +34,7 @@ export async function evaluateFiles(
   const other = Object.keys(flags).find((name) => command.getOptionValueSource(name) === 'cli' && !applying.includes(name))
   if (other) throw new ConfigError(`evaluate: ${flagOf(other)} does not apply to a model that reads files (leave the flag out)`)
   const model = opened.answerer
-  const { input, target, ...columns } = (model.inputs as FileInputs).media
+  const { input, target, source, ...columns } = (model.inputs as FileInputs).media
   if (!target && !model.classes && columns.targetColumn === undefined)
     throw new ConfigError(`evaluate: ${model.name} predicts no labels — expected a classifier or a regressor (use tutti predict)`)
   const task = target?.kind ?? (model.classes ? 'classes' : 'values')
@@ -47,6 +47,8 @@ export async function evaluateFiles(
   })
   const { name, test } = collection
   const examples = evenSample(test ?? collection.examples, flags.rows ?? Number.POSITIVE_INFINITY)
+  if (!test && source?.name === name && source.files === collection.examples.length)
+    note(`${name} has the name and the size of the training data. If the model has seen these files, the score is too good.`)
   requireWritable(report)
   using stop = context.interrupts()
   const showing = { command: 'evaluate', flags, output, stop }

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import type { Dataset } from '../../../data/dataset.ts'
 import { isTable } from '../../../data/is-table.ts'
 import { isSparse } from '../../../data/sparse.ts'
-import { ConfigError } from '../../../base/errors.ts'
+import { ConfigError, DataError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
-import { shownText } from '../../../base/text/fault-text.ts'
+import { faultText, shownText } from '../../../base/text/fault-text.ts'
 import type { Embedded } from '../../../data/preprocessing/automatic.ts'
 import { embeddedOf } from '../../../data/preprocessing/embedding/embed-ahead.ts'
 import { Encoder } from '../../../data/preprocessing/embedding/encoder.ts'
@@ -65,7 +65,7 @@ export async function loadForFit(
       },
       output,
       check,
-    ))
+    ).catch((error: unknown) => explainCollection(error, from)))
   const embedded = embeddedOf(data, options.embed, options.embedColumns, '--embed-columns')
   if (!listed) {
     await noteAssumptions(task === 'ranking' ? withoutQidNote(data) : data, settings.task, output)
@@ -73,6 +73,13 @@ export async function loadForFit(
   }
   if (embedded) await loadEncoder(data, { ...embedded, isLegacy: isLegacyFit(resume) }, output)
   return data
+}
+
+/** Throws `error`, or a clearer one if the path lists recordings, images or clips in another form than a table. */
+async function explainCollection(error: unknown, path: string): Promise<never> {
+  const { listsFiles } = await import('../../../data/media/find-collection.ts')
+  if (!(error instanceof ConfigError || error instanceof DataError) || !(await listsFiles(path))) throw error
+  throw new ConfigError(faultText(`fit: ${path} is no table`, 'rows and columns', 'recordings, images or clips', 'use tutti run --data'))
 }
 
 async function loadGraph(from: string, settings: RunSettings, output: Output): Promise<Dataset> {

@@ -81,7 +81,7 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
   if (media && !classes) refuse(['top'], 'a classifier', 'a model without classes')
   if (media?.target?.kind !== 'boxes' || flags.values) refuse(['minScore'], 'predicted boxes')
   if (media?.input.kind === 'image') {
-    const [side] = media.input.size
+    const side = Math.max(...media.input.size)
     if ((flags.imageSize ?? side) !== side)
       throw new ConfigError(`predict: the input of ${name} is already fixed — expected --image-size ${side}, or none`)
   } else refuse(['imageSize'], 'a pretrained image model')

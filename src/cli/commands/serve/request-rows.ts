@@ -3,6 +3,7 @@ import { DataError } from '../../../base/errors.ts'
 import { kinds } from '../../../base/option-checks.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import { parseRows } from '../../../base/files/parse-json.ts'
+import type { RequestForm } from './request-form.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 
@@ -15,6 +16,15 @@ export function parseBody(body: Buffer): unknown {
       faultText('serve: the body cannot be read', 'JSON in UTF-8', brief((error as Error).message), 'GET / shows an example'),
     )
   }
+}
+
+/** Whether a body is the content of a file. Clients such as curl do not name its type. @throws {DataError} for a form with files */
+export function isOneFile(body: Buffer, contentType: string | undefined, { takesFiles }: RequestForm): boolean {
+  if (/^(image|audio|video)\//.test(contentType ?? '')) return true
+  if (!takesFiles || contentType?.includes('json')) return false
+  if (contentType?.startsWith('multipart/'))
+    throw new DataError(faultText('serve: a form cannot be read', 'one file as the body', 'a form', 'with curl, use --data-binary @FILE'))
+  return /^\s*[^\s[{"]/.test(body.subarray(0, 64).toString())
 }
 
 const mostRows = 100_000

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { failureLine } from '../../terminal/failure.ts'
 import { type Routes, startServer } from './http-server.ts'
 import { inferenceRoutes, type AnswerRows } from './inference-protocol.ts'
-import { conversationRow, parseBody, rowsIn, requireFewRows } from './request-rows.ts'
+import { conversationRow, isOneFile, parseBody, rowsIn, requireFewRows } from './request-rows.ts'
 import type { ServeFlags } from './serve.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { answerOptionsOf, openWithFlags, withFlags } from '../predict/model-flags.ts'
@@ -29,7 +29,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
   const routes: Routes = {
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
     async 'POST /predict'(body, { headers }) {
-      const given = /^(image|audio|video)\//.test(headers['content-type'] ?? '') ? [body] : parseBody(body)
+      const given = isOneFile(body, headers['content-type'], form) ? [body] : parseBody(body)
       const request = model.task === 'texts' && isConversation(given) ? conversationRow(given) : rowsIn(given, form.inputs)
       const { predictions, notes } = await answer(request.rows)
       return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }

@@ -39,6 +39,14 @@ describe('recordings', () => {
     expect(await partsOf(wav(tones('aa cc aa')), 'cut')).toHaveLength(3)
     await expect(partsOf(wav(tones('a'.repeat(9))), 'whole')).rejects.toThrow('expected at most 0.6 s, got 0.7 s')
   })
+
+  it('lose the faint noise around a word if they are cut, and stay whole there', async () => {
+    const noise = (length: number) => Array.from({ length }, (_, at) => 0.001 * Math.sin(at ** 2))
+    for (const lead of [7000, 7700, 8400]) {
+      const parts = await partsOf(wav([...noise(lead), ...tones('ac'), ...noise(9000)]), 'cut')
+      expect(parts.map((row) => [loudestBand(row, 9), loudestBand(row, 17)])).toEqual([[8, 23]])
+    }
+  })
 })
 
 describe('WAV files', () => {

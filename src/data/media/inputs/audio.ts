@@ -4,6 +4,7 @@ import { contentOf, withRow } from '../media-file.ts'
 import { ffmpeg } from './ffmpeg.ts'
 import type { AudioInput, InputKind } from './input-kind.ts'
 import { framesPerSecond, logMel } from './log-mel.ts'
+import { cutAtPauses, isSilent, loudestPart } from './loudness.ts'
 import { resample } from './resample.ts'
 import { readWav, type Sound } from './wav.ts'
 
@@ -41,15 +42,18 @@ export const audio: InputKind<AudioInput> = {
   decoder({ rate, bands, length }, fitting) {
     const room = bands ? Math.floor((length * rate) / framesPerSecond) : length
     const rowOf = bands ? logMel(rate, bands, length) : (samples: Float32Array) => padded(samples, length)
-    return async (content, path) => {
-      const samples = resample(await soundOf(content, path), rate)
-      if (samples.length <= room) return { parts: [rowOf(samples)] }
-      if (fitting === 'loudest') return { parts: [rowOf(loudestPart(samples, room))] }
-      if (fitting === 'cut') return { parts: cutAtPauses(samples, room, rate).map((part) => rowOf(part)) }
+    function fitted(samples: Float32Array, path: string): Float32Array[] {
+      if (samples.length <= room) return [samples]
+      if (fitting === 'loudest') return [loudestPart(samples, room)]
+      if (fitting === 'cut') return cutAtPauses(samples, room, rate)
       const most = bands ? mostSpeed * room : room
-      if (samples.length <= most) return { parts: [rowOf(samples)] }
+      if (samples.length <= most) return [samples]
       const [expected, got] = [most, samples.length].map((count) => `${(count / rate).toFixed(1)} s`)
       throw faultAt({ area: 'audio', path }, 'the recording is too long', `at most ${expected}`, got, 'cut it and its text into sentences')
+    }
+    return async (content, path) => {
+      const samples = resample(await soundOf(content, path), rate)
+      return { parts: fitted(samples, path).map((part) => rowOf(part)), isSilent: () => isSilent(samples, rate) }
     }
   },
 }
@@ -72,35 +76,4 @@ function padded(samples: Float32Array, length: number): Float32Array {
   const row = new Float32Array(length)
   row.set(samples)
   return row
-}
-
-/** The start of the `length` consecutive samples with the most energy, or with `sign` −1, the least. */
-function extremeStart(samples: Float32Array, length: number, sign: 1 | -1): number {
-  let [gain, best, start] = [0, 0, 0]
-  for (let end = length; end < samples.length; end++) {
-    gain += sign * (samples[end] ** 2 - samples[end - length] ** 2)
-    if (gain <= best) continue
-    best = gain
-    start = end - length + 1
-  }
-  return start
-}
-
-function loudestPart(samples: Float32Array, length: number): Float32Array {
-  const start = extremeStart(samples, length, 1)
-  return samples.subarray(start, start + length)
-}
-
-/** Each part ends in the quietest tenth of a second of its second half. */
-function cutAtPauses(samples: Float32Array, room: number, rate: number): Float32Array[] {
-  const half = Math.ceil(room / 2)
-  const pause = Math.min(room - half, Math.round(rate / 10))
-  const parts: Float32Array[] = []
-  let rest = samples
-  while (rest.length > room) {
-    const end = half + extremeStart(rest.subarray(half, room), pause, -1) + (pause >> 1)
-    parts.push(rest.subarray(0, end))
-    rest = rest.subarray(end)
-  }
-  return [...parts, rest]
 }

@@ -37,9 +37,10 @@ export interface Extent {
 }
 
 export interface Decoded {
-  /** The rows for the model. Bytes stand for 0 to 1. Only `cut` gives more than one row. */
+  /** The rows for the model. Bytes stand for 0 to 1. Only `cut` gives several rows, or none. */
   readonly parts: readonly (Uint8Array | Float32Array)[]
   readonly extent?: Extent
+  readonly isSilent?: () => boolean
 }
 
 /** How a long recording fits the model: only its `loudest` part counts, it stays `whole` but faster, or it is `cut` at pauses. */

@@ -17,11 +17,15 @@ export const usualMinScore = 0.3
 const mostOverlap = 0.5
 
 export const boxes: TargetKind = {
-  survey(collection) {
+  survey(collection, { note }) {
     const { classes = [], name } = collection
     const used = new Set(allExamples(collection).flatMap((example) => example.boxes!.flatMap((box) => (box.isCrowd ? [] : box.class))))
     if (used.size === 0)
       throw new DataError(faultText(`data: ${name} has no boxes`, 'at least one that is no crowd', 'none', 'label some images'))
+    const empty = allExamples(collection).flatMap((example) =>
+      example.boxes!.flatMap((box) => (isEmptyIn(example, box) ? example.path : [])),
+    )
+    if (empty.length > 0) note(`training leaves out boxes without an area in their image, here ${empty.length}, as in ${empty[0]}`)
     return { kind: 'boxes', classes: [...new Set([...classes, ...used])].filter((each) => used.has(each)) }
   },
   outputOf: ({ classes }) => [classes.length + 4, 'height', 'width'],
@@ -59,11 +63,13 @@ export function trueBoxes({ boxes: given = [], frame }: Example, extent: Extent)
 
 const hasArea = ({ width, height }: Box): boolean => width > 0 && height > 0
 
+const isEmptyIn = ({ frame }: Example, box: Box): boolean => !hasArea(frame ? clipped(box, frame) : box)
+
 function scaled<Each extends Box>(box: Each, across: number, down: number): Each {
   return { ...box, x: box.x * across, y: box.y * down, width: box.width * across, height: box.height * down }
 }
 
-function clipped<Each extends Box>(box: Each, { width, height }: Extent): Each {
+function clipped<Each extends Box>(box: Each, { width, height }: Pick<Extent, 'width' | 'height'>): Each {
   const [x, y] = [Math.max(0, box.x), Math.max(0, box.y)]
   return { ...box, x, y, width: Math.min(width, box.x + box.width) - x, height: Math.min(height, box.y + box.height) - y }
 }

@@ -71,21 +71,32 @@ function neighbours(length: number, stored: number) {
   })
 }
 
+/** The best class of each cell of the output. */
+function bestOfCells(logits: Float32Array, cells: number): Uint8Array {
+  const best = new Uint8Array(cells)
+  for (let k = 1; k < logits.length / cells; k++)
+    for (let cell = 0; cell < cells; cell++) if (logits[k * cells + cell] > logits[best[cell] * cells + cell]) best[cell] = k
+  return best
+}
+
 /** The best class of each pixel, after the logits are interpolated to the size of the image. */
 function enlarged(logits: Float32Array, { output: [count, rows, columns] }: MediaTarget, { width, height }: Size): Uint8Array {
   const classes = new Uint8Array(width * height)
-  const across = neighbours(width, columns)
-  const [line, best] = [new Float32Array(columns), new Float32Array(width)]
+  const [across, coarse] = [neighbours(width, columns), bestOfCells(logits, rows * columns)]
+  const between = (first: number, second: number, share: number): number => logits[first] + share * (logits[second] - logits[first])
   for (const [y, down] of neighbours(height, rows).entries()) {
-    best.fill(Number.NEGATIVE_INFINITY)
-    for (let k = 0; k < count; k++) {
-      const [above, below] = [(k * rows + down.first) * columns, (k * rows + down.second) * columns]
-      for (let x = 0; x < columns; x++) line[x] = logits[above + x] + down.share * (logits[below + x] - logits[above + x])
-      for (let x = 0; x < width; x++) {
-        const { first, second, share } = across[x]
-        const logit = line[first] + share * (line[second] - line[first])
-        if (logit <= best[x]) continue
-        best[x] = logit
+    const [above, below] = [down.first * columns, down.second * columns]
+    for (let x = 0; x < width; x++) {
+      const { first, second, share } = across[x]
+      const usual = coarse[above + first]
+      classes[y * width + x] = usual
+      // A class that wins in all four cells also wins between them, so only edges need the interpolation.
+      if (usual === coarse[above + second] && usual === coarse[below + first] && usual === coarse[below + second]) continue
+      for (let k = 0, plane = 0, best = Number.NEGATIVE_INFINITY; k < count; k++, plane += rows * columns) {
+        const left = between(plane + above + first, plane + below + first, down.share)
+        const logit = left + share * (between(plane + above + second, plane + below + second, down.share) - left)
+        if (logit <= best) continue
+        best = logit
         classes[y * width + x] = k
       }
     }

@@ -32,6 +32,8 @@ export interface Media {
   /** The columns of the table that the model has learned from. */
   readonly column?: string
   readonly targetColumn?: string
+  /** The name of that collection and its number of files, with those that were held out. */
+  readonly source?: { readonly name: string; readonly files: number }
 }
 
 /** The class of each pixel of an image. `runs` has pairs of a position in `classes` and a number of pixels, line by line from the top. */

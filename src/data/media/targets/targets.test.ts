@@ -67,6 +67,12 @@ describe('masks', () => {
     const found = mask.decode!([Float32Array.of(3, 0, 0, 1)], target, { ...extent, width: 8, height: 1 }).mask!
     expect([...pixelsOfMask(found)]).toEqual([0, 0, 0, 0, 0, 1, 1, 1])
   })
+
+  it('may have a class between two cells that wins in neither', () => {
+    const target = { kind: 'mask', classes: ['0', '1', '2'], output: [3, 3, 1] } as const
+    const found = mask.decode!([Float32Array.of(3, 3, 0, 2, 2, 2, 0, 0, 3)], target, { ...extent, width: 1, height: 12 }).mask!
+    expect([...pixelsOfMask(found)]).toEqual([0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 2, 2])
+  })
 })
 
 it.each([5, 6, 7, 8])('turns the labels of stored pixels as a viewer turns a photo with the orientation %i', async (orientation) => {
