@@ -10,8 +10,6 @@ import { formatCount } from '../../base/text/format.ts'
 import { type ColumnInfo, isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { formatTable } from '../terminal/table.ts'
 import { withTableFlags } from '../options/table-flags.ts'
-import { evenSample, fileNouns, inputNameOf } from '../../data/media/collection.ts'
-import { shownText } from '../../base/text/fault-text.ts'
 
 /** A summary of one column of a table. */
 export interface ColumnFacts {
@@ -93,24 +91,12 @@ function wordFacts(words: readonly string[], counts: Int32Array): Pick<ColumnFac
 }
 
 /** The assumptions of a reader, with flags instead of library options. {@link leftOut} reports ID columns separately. */
-export function assumptions(dataset: Dataset): string[] {
-  const ofReader = (dataset.assumed ?? [])
+export function assumptions({ assumed = [] }: Dataset): string[] {
+  return assumed
     .filter(({ kind }) => kind !== 'id')
     .map(({ text }) =>
       withTableFlags(text).replace('; header: false reads it as a row', ' (if it is a row, put a line of column names above it)'),
     )
-  return [...ofReader, ...pathsAsTexts(dataset)]
-}
-
-/** A path often contains the class of its file, so a model of the paths seems perfect. */
-function pathsAsTexts({ categories = [], declared, featureNames }: Dataset): string[] {
-  return categories.flatMap((words, at) => {
-    if (!words?.length || declared?.[at] === 'text' || !evenSample(words, 10).every(inputNameOf)) return []
-    const fix = 'tutti run learns from the files if they are there; in a large Parquet or Excel file, add --model media-cnn'
-    return shownText(
-      `the column ${featureNames?.[at] ?? at} names ${fileNouns[inputNameOf(evenSample(words, 10)[0]!)!]}s, but only their names are read (${fix})`,
-    )
-  })
 }
 
 const manyRows = 100_000

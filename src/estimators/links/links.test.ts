@@ -24,6 +24,12 @@ it('describes a pair in the same way in both directions', () => {
   expect(pairFeatures(graph, Int32Array.of(0, 2, 4, 0, 2, 0))).toEqual(Float32Array.from([...known, ...unknown, ...known], Math.log1p))
 })
 
+it('describes a pair with a hub, whose neighbours it does not mark', () => {
+  const graph = new Graph(5003, Int32Array.from([...upTo(5000).flatMap((leaf) => [0, 3 + leaf]), 1, 3, 1, 2, 2, 4, 2, 5]))
+  const [common, , , paths] = pairFeatures(graph, Int32Array.of(0, 1))
+  expect([common, paths]).toEqual([Math.fround(Math.log1p(1)), Math.fround(Math.log1p(2))])
+})
+
 it('held-out edges reach no features, even if the file lists both directions', async () => {
   const random = rng(1)
   const pairs = upTo(300).map(() => [random.integer(60), random.integer(60)])

@@ -25,21 +25,31 @@ const widest = { first: 32, second: 256 } as const
 /** For each node: the last node whose neighbours were marked, and included it. */
 const marksOf = remembered((graph: Graph) => new Int32Array(graph.numNodes).fill(-1))
 
+/** For a node with more neighbours, marking them all takes longer than searching for the few that a pair needs. */
+const mostMarked = 2 ** 12
+
+/** The test whether a node is a neighbour of `node`. It is valid until the next call. */
+function neighbourTest(graph: Graph, node: number): (other: number) => boolean {
+  if (graph.degree(node) > mostMarked) return (other) => graph.has(other, node)
+  const marks = marksOf(graph)
+  for (const neighbour of graph.neighbours(node)) marks[neighbour] = node
+  return (other) => marks[other] === node
+}
+
 /** The features of pairs `[pairs, 2]`, in row-major order. They do not depend on the order of the two nodes. */
 export function pairFeatures(graph: Graph, pairs: Int32Array): Float32Array {
   const values = new Float32Array((pairs.length / 2) * featureNames.length)
-  const marks = marksOf(graph)
   for (let pair = 0; 2 * pair < pairs.length; pair++) {
     const [low, high] = [pairs[2 * pair], pairs[2 * pair + 1]].sort((a, b) => graph.degree(a) - graph.degree(b) || a - b)
-    for (const node of graph.neighbours(high)) marks[node] = high
-    const common = graph.neighbours(low).filter((node) => marks[node] === high)
+    const isBesideHigh = neighbourTest(graph, high)
+    const common = graph.neighbours(low).filter(isBesideHigh)
     // No training row has a node without edges, and a linear model would extrapolate. So it counts as having one average neighbour.
     const degrees = [graph.degree(low) || 1, graph.degree(high) || 1]
     const features = [
       common.length,
       common.length / (degrees[0] + degrees[1] - common.length),
       common.reduce((sum, node) => sum + 1 / graph.degree(node), 0),
-      ...pathsOfThree(graph, low, high, marks),
+      ...pathsOfThree(graph, low, isBesideHigh),
       ...degrees,
       degreeAround(graph, low),
       degreeAround(graph, high),
@@ -51,7 +61,7 @@ export function pairFeatures(graph: Graph, pairs: Int32Array): Float32Array {
 }
 
 /** The number of paths, and a sum in which those through hubs count less. */
-function pathsOfThree(graph: Graph, from: number, to: number, marks: Int32Array): [count: number, weighted: number] {
+function pathsOfThree(graph: Graph, from: number, isBesideEnd: (node: number) => boolean): [count: number, weighted: number] {
   let [count, weighted] = [0, 0]
   const firsts = graph.neighbours(from)
   const outer = Math.ceil(firsts.length / widest.first)
@@ -59,7 +69,7 @@ function pathsOfThree(graph: Graph, from: number, to: number, marks: Int32Array)
     const seconds = graph.neighbours(firsts[i])
     const inner = Math.ceil(seconds.length / widest.second)
     for (let j = 0; j < seconds.length; j += inner) {
-      if (marks[seconds[j]] !== to) continue
+      if (!isBesideEnd(seconds[j])) continue
       count += outer * inner
       weighted += (outer * inner) / Math.sqrt(seconds.length * graph.degree(seconds[j]))
     }
