@@ -19,12 +19,20 @@ const network = {
   expected: 'a model or a trained model',
   fits: (value: unknown) => value instanceof Model || value instanceof TrainedModel,
 }
-const known = { model: network, imageSize: kinds.count, augment: kinds.flag, adapt: kinds.count, freeze: patterns, rows: kinds.count }
+const known = {
+  model: network,
+  imageSize: kinds.count,
+  augment: kinds.flag,
+  adapt: kinds.count,
+  freeze: patterns,
+  rows: kinds.count,
+  split: kinds.text,
+}
 
 export async function trainOnCollection(all: Collection, options: CollectionOptions = {}, run: RunOptions = {}): Promise<TrainRun> {
   using _warnings = warningScope()
-  const { model, imageSize, augment, adapt, freeze, rows, ...others } = options
-  requireOptions('runWorkload', present({ model, imageSize, augment, adapt, freeze, rows }), known)
+  const { model, imageSize, augment, adapt, freeze, rows, split, ...others } = options
+  requireOptions('runWorkload', present({ model, imageSize, augment, adapt, freeze, rows, split }), known)
   const given = model instanceof Model ? new TrainedModel(model, {}) : model
   const id = run.workload ?? workloadName(given?.origin?.name ?? given?.model.name ?? ownDefaults.media.name, all.name)
   const collection = holdOutFiles(all, options)

@@ -9,6 +9,7 @@ import * as folds from './estimators/model-selection/cross-validate.ts'
 import { compare as startComparison } from './experiments/compare/compare.ts'
 import { plan as startPlan } from './run/plan/plan.ts'
 import { AbortError } from './base/errors.ts'
+import { shownText } from './base/text/fault-text.ts'
 import { type Dataset, isDataset } from './data/dataset.ts'
 import type { RunRecord } from './engine/records/record.ts'
 import { fit as startFit } from './run/fit.ts'
@@ -94,6 +95,8 @@ export async function runWorkload(
     // These modules are imported late, so that importing the package stays fast.
     const { trainOnRows } = await import('./experiments/workloads/train-on-rows.ts')
     const { describeNetworkRows } = await import('./estimators/workflow/describe-rows.ts')
+    const { fileNameWarnings } = await import('./estimators/trust/file-names.ts')
+    for (const { message } of fileNameWarnings(what)) process.emitWarning(shownText(message), 'TuttiWarning')
     const [trained, rows] = await trainOnRows(what, options, run)
     if (rows && options?.out !== undefined) describeNetworkRows(options.out, rows, (text) => process.emitWarning(text, 'TuttiWarning'))
     return trained

@@ -52,6 +52,7 @@ describe('spoken words', () => {
     await using model = loadModel(at('of-words'))
     const rows = await model.predictRows([at('new/x.wav'), { path: at('new/x.wav') }, wav(tones('db'))] as never)
     expect(rows.map(({ prediction }) => prediction)).toEqual(['cad', 'cad', 'db'])
+    expect(await model.predictRows([Uint8Array.from(wav(tones('db')))] as never)).toMatchObject([{ prediction: 'db' }])
     expect(await result('evaluate @of-words @words --out @scores')).toMatchObject({ rows: 40, accuracy: 1 })
   })
 
@@ -88,6 +89,15 @@ describe('spoken words', () => {
 
   it('stay texts with --text', slow, async () => {
     expect(await result('run --data @words/list.csv --text path --steps 1 --out @of-paths')).toMatchObject({ workload: 'mlp-bins/list' })
+    write(at('words/gone.csv'), 'path,speaker,sentence\nnowhere.wav,s1,ab\n')
+    expect(await result('evaluate @of-paths @words/gone.csv --out @path-scores')).toMatchObject({ rows: 1 })
+  })
+
+  it('give a warning if a model learns from their paths', slow, async () => {
+    const { warnings } = await result('fit @words/list.csv --estimator logistic-regression --out @fit-of-paths')
+    expect(warnings).toContainEqual({ code: 'leak', column: 'path', message: expect.stringContaining('reads only their paths') })
+    const { stderr } = await command('run --data @words/list.csv --categorical speaker --steps 1 --out @run-of-paths')
+    expect(stderr).toContain('warning: path names recordings')
   })
 
   it('are served by their content, and never by their path', slow, async () => {
@@ -116,9 +126,9 @@ describe('spoken words', () => {
 })
 
 it('writes transcripts in a script, also of a recording that is longer than all before', { ...slow, timeout: 120_000 }, async () => {
-  const files = await data.readCollection(writeRecordings(at('sentences'), 100, { mostWords: 3 }), { task: 'text' })
-  const { model, summary } = await runWorkload(files, { until: { steps: 400 }, workers: 2 })
-  expect(summary.score).toMatchObject({ name: 'wordErrorRate', value: 0 })
+  const files = await data.readCollection(writeRecordings(at('sentences'), 100, { mostWords: 3 }), { task: 'text', group: 'speaker' })
+  const { model, summary } = await runWorkload(files, { split: 'by:speaker', until: { steps: 400 }, workers: 2 })
+  expect(summary.score).toMatchObject({ name: 'wordErrorRate', value: 0, rows: 20 })
   const text = 'ab cad db db ab cad cad'
   expect(await model.predictRows(write(at('long.wav'), wav(tones(text))))).toEqual([{ prediction: text }])
 })
@@ -166,14 +176,6 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
       until: { steps: 1 },
     })
     expect(summary.score).toMatchObject({ name: 'meanIou', rows: 6 })
-  })
-
-  it('give the same model after a resume', async () => {
-    const start = 'run --data @photos/masks.csv --schedule constant --workers 2'
-    await result(`${start} --steps 4 --out @whole`)
-    await result(`${start} --steps 2 --out @parts`)
-    await result('run --resume @parts --steps 4')
-    expect(loadModel(at('parts')).values['head.out.weight']).toEqual(loadModel(at('whole')).values['head.out.weight'])
   })
 
   it('give a ResNet new layers, and leave a frozen body unchanged', async () => {

@@ -1,12 +1,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { data, loadModel, runWorkload } from '../../dist/index.js'
 import { rng } from '../../src/base/rng.ts'
 import { upTo } from '../../src/base/up-to.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
+import { serve } from './start-server.ts'
 
 const folder = tempFolder('nodes')
 const random = rng(1)
@@ -14,8 +15,10 @@ const clubs = ['chess', 'golf', 'judo']
 /** Each of 300 people knows four others of the same club. */
 const pairs = upTo(1200).map((at) => [at % 300, (at + 3 * (1 + random.integer(99))) % 300])
 
-it('finds the classes of nodes that have none, also after a resume', async () => {
-  const [nodes, edges, out] = ['nodes.csv', 'edges.csv', 'run'].map((name) => join(folder, name)) as [string, string, string]
+const [nodes, edges, out] = ['nodes.csv', 'edges.csv', 'run'].map((name) => join(folder, name)) as [string, string, string]
+
+let resumed: { score: { value: number } }
+beforeAll(async () => {
   writeFileSync(
     nodes,
     `age,id,club\n${upTo(290)
@@ -24,7 +27,11 @@ it('finds the classes of nodes that have none, also after a resume', async () =>
   )
   writeFileSync(edges, `from,to\n${pairs.join('\n')}\n`)
   expect(await tutti('run', '--data', nodes, '--edges', edges, '--steps', '20', '--out', out)).toMatchObject({ exitCode: 0 })
-  expect(JSON.parse((await tutti('run', '--resume', out, '--steps', '60', '--json')).stdout).score.value).toBe(1)
+  resumed = JSON.parse((await tutti('run', '--resume', out, '--steps', '60', '--json')).stdout)
+})
+
+it('finds the classes of nodes that have none, also after a resume', async () => {
+  expect(resumed.score.value).toBe(1)
   expect((await tutti('predict', out, nodes, '--keep', 'id')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
   expect((await tutti('run', '--data', nodes, '--edges', edges, '--ignore', 'id', '--out', `${out}2`)).stderr).toContain(
     'age does not name the nodes',
@@ -33,6 +40,16 @@ it('finds the classes of nodes that have none, also after a resume', async () =>
   const notes: string[] = []
   const [known] = await model.predictRows([{ id: 299 }, { id: 'new' }], { onNote: (text) => notes.push(text) })
   expect([known!.prediction, notes.length]).toEqual(['judo', 1])
+})
+
+it('serves and scores that model', slow, async () => {
+  const later = join(folder, 'later.csv')
+  writeFileSync(later, 'id,club\n297,chess\n298,golf\n299,chess\n')
+  const { accuracy } = JSON.parse((await tutti('evaluate', out, later, '--out', `${out}-scores`, '--json')).stdout)
+  expect(accuracy).toBeCloseTo(2 / 3)
+  const { child, post } = await serve(out)
+  onTestFinished(() => void child.kill())
+  expect((await post([{ id: 298 }])).predictions).toMatchObject([{ classes: [{ class: 'golf' }] }])
 })
 
 it('scores at chance if the edges say nothing, although every node has two rows', slow, async () => {

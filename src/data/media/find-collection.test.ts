@@ -56,6 +56,12 @@ describe('a table of paths', () => {
     await expect(open(folder, 'list.csv')).rejects.toThrow('several folders have its files')
   })
 
+  it('may be a pattern of parts', async () => {
+    const folder = folderWith('1.wav 2.wav', { 'p1.csv': 'path,word\n1.wav,yes\n', 'p2.csv': 'path,word\n2.wav,no\n' })
+    expect(await namesFiles(join(folder, 'p*.csv'), {})).toBe(true)
+    expect((await open(folder, 'p*.csv')).rows).toEqual(['1.wav yes', '2.wav no'])
+  })
+
   it('reads NA as a missing label, and 7.0 as 7', async () => {
     expect((await open(folderWith('1.wav', { 'a.csv': 'path,y\n1.wav,NA\n1.wav,7.0\n' }), 'a.csv')).rows).toEqual(['1.wav 7'])
   })
@@ -97,6 +103,12 @@ describe('folders', () => {
     await expect(open(folderWith('images/a.jpg masks/b.png'))).rejects.toThrow('has the name of an image')
   })
 
+  it('of masks keep the sets of their tables', async () => {
+    const tables = { 'train.csv': 'image,mask\nimages/1.jpg,masks/1.png\n', 'test.csv': 'image,mask\nimages/2.jpg,masks/2.png\n' }
+    const { rows, test } = await open(folderWith('images/1.jpg images/2.jpg masks/1.png masks/2.png', tables))
+    expect([rows, test?.length]).toEqual([['images/1.jpg masks/1.png'], 1])
+  })
+
   it('may have a class named train', async () => {
     expect((await open(folderWith('dog/1.wav train/2.wav'))).rows).toEqual(['dog/1.wav dog', 'train/2.wav train'])
     expect((await open(folderWith('train/dog/1.wav train/train/2.wav test/train/3.wav'))).rows).toEqual([
@@ -130,6 +142,13 @@ describe('boxes', () => {
   it.each(['', 'data.yaml'])("come from YOLO's folder or its settings: '%s'", async (name) => {
     const found = await open(yolo('1 0.5 0.5 0.5 0.5\r\n1 0.5 0.5 0.5 0.5\r\n\r\n'), name)
     expect(found).toMatchObject({ examples: [{ boxes: [cat] }, { boxes: [] }], test: [{ boxes: [cat] }] })
+  })
+
+  it('may be followed by key points', async () => {
+    expect((await open(yolo('1 0.5 0.5 0.5 0.5 0.4 0.4 2 0 0 0'))).examples[0].boxes).toEqual([cat])
+    const flat = yolo('1 0.5 0.5 0.5 0.5 0.1 0.1')
+    write(join(flat, 'data.yaml'), 'train: train/images\nkpt_shape: [1, 2]\nnames: [dog, cat]\n')
+    expect((await open(flat)).examples[0].boxes).toEqual([cat])
   })
 
   it.each(['1 50 50 20 20', '2 0.5 0.5 0.1 0.1', '1 0.5'])('name the line %s', async (line) => {

@@ -1,16 +1,17 @@
 /** Recognises the source of a collection. */
 import { statSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { filesFrom } from '../files/folder-entries.ts'
-import { isFolder } from '../files/part-files.ts'
+import { isFolder, partFiles } from '../files/part-files.ts'
+import { remoteKind } from '../remote/remote-source.ts'
 import { type Collection, fileNouns, inputNameOf } from './collection.ts'
 import { forWorkers } from './media-file.ts'
 import { findCocoFolders, isCoco, looksLikeCoco, readCoco } from './sources/coco.ts'
 import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
 import { findPathTable } from './sources/path-table.ts'
-import { headOf, isFile, joinLists, type ReadSource, setOfFolder, type SourceOptions } from './sources/source.ts'
+import { headOf, isFile, joinLists, type ReadSource, setOfFolder, type SourceOptions, withoutEnding } from './sources/source.ts'
 import { findVocFolder } from './sources/voc.ts'
 import { findYoloFolder, readYoloSettings, yamlFile } from './sources/yolo.ts'
 
@@ -20,10 +21,8 @@ const mostBinaryBytes = 2 ** 20
 /** Whether a path is a collection, and not an ordinary table. A folder with classes of images has its own reader, so it does not count. */
 export async function namesFiles(path: string, options: Omit<SourceOptions, 'note'>): Promise<boolean> {
   try {
-    return (
-      (isFolder(path) || isFile(path)) &&
-      (await findSource(path, { ...options, note() {} }, options.known !== undefined && !isFolder(path))) !== undefined
-    )
+    if (remoteKind(path) || !(isFolder(path) || isFile(path) || partFiles(path))) return false
+    return (await findSource(path, { ...options, note() {} }, options.known !== undefined && !isFolder(path))) !== undefined
   } catch (error) {
     // The reader of tables reports the cause.
     if (error instanceof TuttiError) return false
@@ -32,8 +31,8 @@ export async function namesFiles(path: string, options: Omit<SourceOptions, 'not
 }
 
 /** Whether a path is a collection that is no table. */
-export async function listsFiles(path: string): Promise<boolean> {
-  return (await namesFiles(path, {})) && (isFolder(path) || yamlFile.test(path) || (await isCoco(path)))
+export async function listsFiles(path: string, options: Omit<SourceOptions, 'note'> = {}): Promise<boolean> {
+  return (await namesFiles(path, options)) && (isFolder(path) || yamlFile.test(path) || (await isCoco(path)))
 }
 
 /** Lists the files and their labels. @throws {DataError} with the row, if a file is missing */
@@ -53,12 +52,27 @@ export async function openCollection(path: string, options: SourceOptions): Prom
 async function findSource(path: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
   if (isFolder(path)) return await findInFolder(resolve(path), options, isRequired)
   if (inputNameOf(path)) return undefined
+  const parts = partFiles(path)?.map((part) => resolve(part))
+  if (parts) return (await findSource(parts[0], options, isRequired)) && joined(dirname(parts[0]), parts, options)
   if (yamlFile.test(path)) return () => readYoloSettings(path, options)
   const head = await headOf(path)
   if (looksLikeCoco(head)) return () => readCoco(path, options.note)
   const isBinary = /\.(parquet|arrow|feather|xlsx)$/i.test(path)
   const mayHavePaths = isBinary ? statSync(path).size <= mostBinaryBytes : head.match(/\.[a-z3][a-z\d]{1,3}\b/gi)?.some(inputNameOf)
   return isRequired || mayHavePaths ? await findPathTable(path, options, isRequired) : undefined
+}
+
+/** @param lists - Absolute, or relative to the folder */
+function joined(folder: string, lists: readonly string[], options: SourceOptions): ReadSource {
+  const names = lists.map((list) => relative(folder, resolve(folder, list)))
+  return () => joinLists(folder, names, (list) => openCollection(list, options), options.note)
+}
+
+/** Tables such as `train.csv` and `test.csv` say which files belong to which set. */
+async function findTablesOfSets(folder: string, files: readonly string[], options: SourceOptions): Promise<ReadSource | undefined> {
+  const tables = files.filter((file) => /^\w+\.csv$/.test(file) && setOfFolder(withoutEnding(file)))
+  for (const table of tables) if (!(await findPathTable(join(folder, table), options, false))) return undefined
+  return tables.length > 1 ? joined(folder, tables, options) : undefined
 }
 
 async function findInFolder(folder: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
@@ -74,13 +88,13 @@ async function findInFolder(folder: string, options: SourceOptions, isRequired: 
   if (input === 'image' && !isRequired && [...imageFolders].filter((name) => !setOfFolder(name)).length > 1) return undefined
   // The folders of Hugging Face have their labels in such tables.
   const tables = files.filter((file) => /^metadata\.(csv|jsonl)$/.test(basename(file)))
-  if (tables.length > 0 && (await findPathTable(join(folder, tables[0]), options, false)))
-    return () => joinLists(folder, tables, (table) => openCollection(table, options), options.note)
+  if (tables.length > 0 && (await findPathTable(join(folder, tables[0]), options, false))) return joined(folder, tables, options)
   return input !== 'image' || isRequired ? classFolders(folder, files, input, options) : undefined
 }
 
 async function findBoxesOrMasks(folder: string, files: readonly string[], options: SourceOptions): Promise<ReadSource | undefined> {
-  const masks = findMaskFolders(folder, files, options)
+  const inFolders = findMaskFolders(folder, files, options)
+  const masks = inFolders && ((await findTablesOfSets(folder, files, options)) ?? inFolders)
   if (masks && options.task === 'mask') return masks
   const boxes = (await findCocoFolders(folder, files, options)) ?? findYoloFolder(folder, files, options)
   if (boxes && masks && !options.task)

@@ -11,6 +11,8 @@ interface CollectionOptions {
   readonly task?: 'classes' | 'values' | 'text'
   /** For a table: columns of paths that the model does not read. */
   readonly ignore?: readonly string[]
+  /** For a table: a column such as the speaker, for the option `split: 'by:COLUMN'` of the run. */
+  readonly group?: string
   /** For a table: the labels that mean that a row has none (default: ?, NA, NaN, null and None, except in transcripts). */
   readonly missingValues?: readonly string[]
 }
@@ -26,6 +28,7 @@ export async function readCollection(path: string, options: CollectionOptions = 
     target: kinds.text,
     task: oneOf('classes', 'values', 'text'),
     ignore: textList,
+    group: kinds.text,
     missingValues: textList,
   })
   const { openCollection } = await import('./find-collection.ts')

@@ -119,7 +119,7 @@ export async function labelPixels(content: Uint8Array, file: string) {
       .raw({ depth: isDeep ? 'ushort' : 'uchar' })
       .toBuffer({ resolveWithObject: true })
     const { width, height, channels } = info
-    return { data: isDeep ? new Uint16Array(Uint8Array.from(data).buffer) : data, width, height, channels, isLossy: format === 'jpeg' }
+    return { data: isDeep ? new Uint16Array(new Uint8Array(data).buffer) : data, width, height, channels, isLossy: format === 'jpeg' }
   } catch (error) {
     throw unreadable(file, error)
   }

@@ -18,7 +18,10 @@ interface Holding {
 export function holdOutFiles(collection: Collection, { split, seed, rows = Number.POSITIVE_INFINITY }: Holding): Collection {
   const examples = evenSample(split === undefined ? collection.examples : allExamples(collection), rows)
   if (collection.test && split === undefined) return { ...collection, examples }
-  if (collection.target === 'classes' && collection.column === undefined && parseSplit(split).kind === 'last') {
+  const rule = parseSplit(split)
+  if (rule.kind === 'by' && examples[0].group === undefined)
+    throw new ConfigError(faultText(`split: ${collection.name} has no groups`, rule.column, 'none', 'read it with the option group'))
+  if (rule.kind === 'last' && collection.target === 'classes' && collection.column === undefined) {
     const what = `split: the last files of ${collection.name} would all have one class`
     throw new ConfigError(faultText(what, 'a table in the order of time', 'folders', 'use random, or list the files in a table'))
   }

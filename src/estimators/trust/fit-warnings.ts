@@ -4,6 +4,7 @@ import type { Pipeline } from '../pipeline.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
+import { fileNameWarnings } from './file-names.ts'
 import { formatPercent } from '../../base/text/format.ts'
 import { mainScore, type Scores } from './held-out-scores.ts'
 import { leakWarnings } from './leaks.ts'
@@ -46,7 +47,7 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
   const found = target ? leakWarnings(all, columns, target) : []
   // If the held-out rows already have new values in a column, memorising it does not raise the score.
   const isHeldOut = ({ column }: Warning): boolean => columns.some(({ at, label }) => label === column && isUnseen(parts, at))
-  const leaks = found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))
+  const leaks = [...fileNameWarnings(all), ...found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))]
   const noSignal = search ? noSignalWarnings(search) : []
   const extremes = extremeValueWarnings(all)
   if (!test) return [...leaks, ...extremes, ...noSignal]

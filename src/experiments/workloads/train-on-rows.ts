@@ -33,6 +33,8 @@ export interface CollectionOptions extends FineTuning {
   readonly imageSize?: number
   /** Whether the training rows are flipped and shifted (default: true). */
   readonly augment?: boolean
+  /** The files to hold out, as with `--split` (default: the test files of the collection, or else `random:20%`). */
+  readonly split?: string
 }
 
 export const patterns = { expected: "a list of patterns, such as ['body']", fits: Array.isArray }

@@ -49,7 +49,7 @@ export function networkAnswerer(
     classes,
     async answer(block, options, notes) {
       const given = 'given' in block ? block.given : 'values' in block ? block.values : block
-      if (media && ('files' in block || areFiles(given))) {
+      if (media && ('files' in block || areFiles(given, media))) {
         const { answerFiles, filesOfRows } = await import('../media/file-answers.ts')
         const named = 'files' in block ? block : { files: filesOfRows(given as unknown[], media) }
         const compute = async (rows: Float32Array) => (await predict(rows as never, options.network)).values

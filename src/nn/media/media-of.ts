@@ -11,9 +11,11 @@ export function mediaOf({ media, image }: Pick<TableJSON, 'media' | 'image'>): M
   return media ?? (image && { input: { kind: 'image', channels: 3, size: image.size, resize: image } })
 }
 
-/** Whether the rows of a script are files, as opposed to numbers or a dataset. */
-export const areFiles = (rows: unknown): rows is readonly unknown[] =>
-  Array.isArray(rows) && rows.some((row) => typeof row === 'string' || Buffer.isBuffer(row) || row?.constructor === Object)
+/** Whether the rows of a script are files, as opposed to numbers or a dataset. A pretrained model takes pixels as plain bytes, too. */
+export function areFiles(rows: unknown, { input }: Media): rows is readonly unknown[] {
+  const bytes = input.kind === 'image' && input.resize ? Buffer : Uint8Array
+  return Array.isArray(rows) && rows.some((row) => typeof row === 'string' || row instanceof bytes || row?.constructor === Object)
+}
 
 /** The input of a network in batches. Undefined for rows that are already numbers. */
 export function mediaBatches(rows: unknown, media: Media, batchSize: number): AsyncIterable<Float32Array> | undefined {
@@ -21,7 +23,7 @@ export function mediaBatches(rows: unknown, media: Media, batchSize: number): As
   if (typeof rows === 'string')
     throw new ConfigError(faultText('predict: the rows cannot be read', 'a list of files', 'one string', `write [${shown(rows)}]`))
   if (isDataset(rows) && input.kind === 'image' && input.resize) return imageBatches(rows, input.resize, batchSize)
-  return areFiles(rows) ? decodedBatches(rows, media, batchSize) : undefined
+  return areFiles(rows, media) ? decodedBatches(rows, media, batchSize) : undefined
 }
 
 /** Most models read no files, and start faster without the decoders. */

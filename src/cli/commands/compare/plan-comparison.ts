@@ -1,3 +1,5 @@
+import { fileNameWarnings } from '../../../estimators/trust/file-names.ts'
+import { warningText } from '../../../estimators/trust/warning.ts'
 import type { CompareSpec } from '../../../experiments/compare/compare.ts'
 import { defaultCases } from '../../../experiments/compare/default-cases.ts'
 import { environmentWorkload } from '../../../experiments/workloads/environment-workload.ts'
@@ -68,6 +70,7 @@ async function ownComparison(lists: CompareSpec, settings: CompareSettings, outp
   const { data: path = '', model, rows: _, ...reading } = settings
   const read = await readFeatures(path, { ...reading, fixesColumns: model !== undefined && isSystemFile(model) }, output)
   await noteAssumptions(read, settings.task, output, read)
+  for (const warning of fileNameWarnings(read)) output.note(warningText(warning))
   const spec = { ...lists, data: await withTestRows(read, settings), ...present({ model }) }
   const own = ownTaskOf(spec)!
   const workloads = []

@@ -30,7 +30,7 @@ export const addPredict: AddCommand = (program, context) => {
         'Reads tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images and CIFAR batches. ' +
         'A model that was trained on a table finds its columns by name, and accepts raw values. ' +
         'A pretrained text model reads a column of a table, or the lines of a .txt file, and prints classes, embeddings or generated text. ' +
-        'A model of recordings, images or clips reads such files, folders of them and tables of their paths, and prints the name of each file first.',
+        'A model of recordings, images or clips reads such files, folders of them and tables of their paths, and prints the name of each file first, or the columns of --keep.',
     )
     .addArgument(
       pathArgument(

@@ -11,23 +11,26 @@ import { flagOf, type Output } from '../../terminal/output.ts'
 import { ownWorkloadId } from './model-flag.ts'
 import { forNumbers } from './text-pairs.ts'
 
-/** A column that a flag declares as text stays text. */
+/** The first flag that only an ordinary table can take. */
+const tableFlagOf = (settings: RunSettings) =>
+  ([...forNumbers, 'text', 'query', 'loss', 'maxTokens', 'template'] as const).find(
+    (name) => name !== 'missingValues' && settings[name] !== undefined,
+  )
+
 function sourceOptions(settings: RunSettings) {
-  const { target, task, ignore = [], text = [], categorical = [], split, sheet, headerRow, encoding, missingValues } = settings
-  const others = [ignore, text, categorical].flat(2)
+  const { target, task, ignore, split, sheet, headerRow, encoding, missingValues } = settings
   const rule = parseSplit(split)
   return {
-    ...present({ target, task, sheet, headerRow, encoding, missingValues: missingValues?.flat() }),
-    ...(others.length > 0 && { ignore: others }),
+    ...present({ target, task, sheet, headerRow, encoding, ignore: ignore?.flat(), missingValues: missingValues?.flat() }),
     ...(rule.kind === 'by' && { group: rule.column }),
   }
 }
 
-/** Whether `--data` names files to decode. A run of tutti 0.4.0 or older read all paths as texts. */
+/** Whether `--data` names files to decode. Paths stay texts with a flag for tables, and in a run of tutti 0.4.0 or older. */
 export async function hasCollection(settings: RunSettings & { readonly isUntyped?: boolean }): Promise<boolean> {
   if (settings.isUntyped) return false
-  const { namesFiles } = await import('../../../data/media/find-collection.ts')
-  return await namesFiles(settings.data!, sourceOptions(settings))
+  const { listsFiles, namesFiles } = await import('../../../data/media/find-collection.ts')
+  return await (tableFlagOf(settings) ? listsFiles : namesFiles)(settings.data!, sourceOptions(settings))
 }
 
 /** Whether a given network reads the files that `--data` names. A model of texts or tables reads its columns as in its training. */
@@ -38,9 +41,7 @@ export async function readsCollection({ table }: TrainedModel, settings: RunSett
 
 /** Lists the files of `--data`, lets the workers decode them, and makes the workload. */
 export async function loadCollection(settings: RunSettings, system: AnySystem | undefined, output: Output, given?: TrainedModel) {
-  const unused = ([...forNumbers, 'text', 'query', 'loss', 'maxTokens', 'template'] as const).find(
-    (name) => name !== 'missingValues' && settings[name] !== undefined,
-  )
+  const unused = tableFlagOf(settings)
   if (unused) throw new ConfigError(`${flagOf(unused)}: does not apply to recordings, images or clips (leave the flag out)`)
   const { openCollection } = await import('../../../data/media/find-collection.ts')
   const { holdOutFiles } = await import('../../../estimators/media/hold-out-files.ts')

@@ -73,6 +73,7 @@ export async function loadOwn(settings: RunSettings, system: AnySystem | undefin
   const { workload, data } = await workloadOf(read)
   await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
   const { extremeValueWarnings } = await import('../../../estimators/trust/extreme-values.ts')
-  for (const warning of extremeValueWarnings(read)) output.note(warningText(warning))
+  const { fileNameWarnings } = await import('../../../estimators/trust/file-names.ts')
+  for (const warning of [...fileNameWarnings(read), ...extremeValueWarnings(read)]) output.note(warningText(warning))
   return { workload, data }
 }

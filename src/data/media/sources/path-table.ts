@@ -87,8 +87,9 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
       faultText(`data: ${name} has no ${target === 'mask' ? 'masks' : target}`, expected, targetColumn, 'check the file'),
     )
   }
+  const fix = table.columns.size > 2 ? ` (to learn from the other columns instead, ignore ${column})` : ''
   if (!options.known)
-    note(`${name}: the model reads only the files in the column ${column}, and learns the column ${targetColumn} as ${target}`)
+    note(`${name}: the model reads only the files in the column ${column}, and learns the column ${targetColumn} as ${target}${fix}`)
   const groups = group === undefined ? undefined : table.columns.get(columnNamed(table, 'split', group))
   const [fileAt, maskAt] = [fileIn(table, column), hasMasks && fileIn(table, targetColumn)]
   const examples = rows.map(

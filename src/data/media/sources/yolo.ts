@@ -25,6 +25,13 @@ export const yamlFile = /\.ya?ml$/i
 const namesFile = /^(classes\.txt|.*\.names|.*\.labels)$/i
 
 type Names = ReadonlyMap<string, string>
+
+/** The facts that the lines of labels do not show. */
+interface Form {
+  readonly names: Names
+  readonly hasKeyPoints?: boolean
+}
+
 type Images = readonly (readonly [SetName | undefined, string])[]
 
 /** The labels are in a folder `labels` in the place of the last `images`, or beside the image. */
@@ -41,11 +48,11 @@ export function findYoloFolder(folder: string, files: readonly string[], options
   return async () => {
     const settings = files.find((file) => file === basename(file) && yamlFile.test(file) && /^train\s*:/m.test(textIn(join(folder, file))))
     if (settings !== undefined) return await readYoloSettings(join(folder, settings), options)
-    const names = await namesNear([dirname(labels[0]), folder, dirname(folder), dirname(dirname(folder))])
+    const form = await formNear([dirname(labels[0]), folder, dirname(folder), dirname(dirname(folder))])
     return collectionOf(
       basename(folder),
       images.map((image) => [setOfFile(image), join(folder, image)]),
-      names,
+      form,
       options,
     )
   }
@@ -67,7 +74,7 @@ export async function readYoloSettings(path: string, options: SourceOptions): Pr
   // Small datasets often give their training images for validation, too.
   const trained = new Set(images.flatMap(([set, image]) => (set === 'train' ? image : [])))
   const distinct = images.filter(([set, image]) => set === 'train' || !trained.has(image))
-  return collectionOf(basename(folder), distinct, namesOf(settings['names']), options)
+  return collectionOf(basename(folder), distinct, formOf(settings), options)
 }
 
 /** These paths often come from another machine, so ever shorter ends of them are tried. An entry is a folder, or a list of images. */
@@ -95,32 +102,37 @@ async function settingsIn(path: string): Promise<Readonly<Record<string, unknown
 const namesOf = (list: unknown): Names =>
   new Map(typeof list === 'object' && list ? Object.entries(list).map(([number, name]) => [number, String(name)]) : [])
 
-async function namesNear(folders: readonly string[]): Promise<Names> {
+const formOf = ({ names, kpt_shape: points }: Readonly<Record<string, unknown>>): Form => ({
+  names: namesOf(names),
+  hasKeyPoints: !!points,
+})
+
+async function formNear(folders: readonly string[]): Promise<Form> {
   for (const folder of folders) {
     const files = entriesOf(folder).flatMap((entry) => (entry.isDirectory() ? [] : join(folder, entry.name)))
     const settings = files.find((file) => yamlFile.test(file) && /^names\s*:/m.test(textIn(file)))
-    if (settings !== undefined) return namesOf((await settingsIn(settings))['names'])
+    if (settings !== undefined) return formOf(await settingsIn(settings))
     const list = files.find((file) => namesFile.test(basename(file)))
-    if (list !== undefined) return namesOf(linesIn(list).filter(Boolean))
+    if (list !== undefined) return { names: namesOf(linesIn(list).filter(Boolean)) }
   }
-  return new Map()
+  return { names: new Map() }
 }
 
 const wholeImage = { width: 1, height: 1 }
 
-function collectionOf(name: string, images: Images, names: Names, { note }: SourceOptions): Collection {
+function collectionOf(name: string, images: Images, form: Form, { note }: SourceOptions): Collection {
   let unlabelled = 0
   const rows = images.map(([set, path]): [SetName | undefined, Example] => {
     const labels = labelFileOf(path)
     if (labels === undefined) unlabelled++
-    return [set, { path, frame: wholeImage, boxes: labels === undefined ? [] : boxesIn(labels, names) }]
+    return [set, { path, frame: wholeImage, boxes: labels === undefined ? [] : boxesIn(labels, form) }]
   })
   if (unlabelled > 0) note(`images without a file of labels count as having no objects, here ${unlabelled}`)
-  return { name, input: 'image', target: 'boxes', classes: [...names.values()], ...inSets(rows, note) }
+  return { name, input: 'image', target: 'boxes', classes: [...form.names.values()], ...inSets(rows, note) }
 }
 
-/** A line with an even count of more numbers is a polygon. With an odd count, a confidence or key points follow the box. */
-function boxesIn(path: string, names: Names): Box[] {
+/** A confidence or key points may follow the box. Otherwise a line with more numbers is a polygon. */
+function boxesIn(path: string, { names, hasKeyPoints }: Form): Box[] {
   const seen = new Set([''])
   return linesIn(path).flatMap((line, at) => {
     if (seen.size === seen.add(line).size) return []
@@ -129,7 +141,9 @@ function boxesIn(path: string, names: Names): Box[] {
     const [label, ...fields] = line.split(/\s+/)
     const numbers = fields.map((field) => Number(field.replace(',', '.')))
     const [x, y, width, height] = numbers
-    const isPolygon = numbers.length > 4 && numbers.length % 2 === 0
+    // The third number of a key point says whether it is visible.
+    const hasVisibilities = numbers.length % 3 === 1 && numbers.slice(4).every((number, at) => at % 3 < 2 || [0, 1, 2].includes(number))
+    const isPolygon = numbers.length > 4 && numbers.length % 2 === 0 && !hasKeyPoints && !hasVisibilities
     const place = boundsOf(isPolygon ? numbers : [x - width / 2, y - height / 2, x + width / 2, y + height / 2])
     if (!place) throw fault('the box cannot be read', 'the class, x, y, width and height', 'correct the line')
     if (Math.max(place.x, place.y, place.width, place.height) > 2)

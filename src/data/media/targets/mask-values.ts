@@ -28,7 +28,7 @@ export function distance(a: number, b: number): number {
 /** The value of each pixel. */
 export async function readMask(file: MediaFile) {
   const { data, channels, ...facts } = await labelPixels(await contentOf(file), file.path)
-  if (channels === 1) return { ...facts, values: Int32Array.from(data) }
+  if (channels === 1) return { ...facts, values: new Int32Array(data) }
   const values = new Int32Array(facts.width * facts.height)
   for (let at = 0, from = 0; at < values.length; at++, from += channels) {
     const red = data[from]
