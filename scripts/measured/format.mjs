@@ -47,7 +47,7 @@ export const sharedVersions = Object.entries(reports[0].versions).filter(([name,
  */
 export function sourceOf(rows) {
   const files = distinct(rows.map((row) => row.report))
-  const signs = ['', '†', '‡', '§', '¶', '‖']
+  const signs = ['', '†', '‡', '§', '¶', '‖', '◊']
   if (files.length > signs.length) throw new Error(`docs-measured: a table has ${files.length} result files (add a sign for each)`)
   const machines = files.map(({ machine, versions, load, path }, index) => {
     const processor = `${machine.cpu.replaceAll(/\(R\)|Processor @ /g, '')}, ${machine.simd[0].replace(' VNNI', '')}, ${machine.cores} cores`

@@ -31,6 +31,7 @@ function allOf(benchmark) {
 export const results = {
   accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
   allreduce: read('allreduce', 'epyc-avx512'),
+  applications: allOf('applications'),
   auto: read('plan', 'auto-skylake'),
   autofit: read('autofit', 'epyc-avx512'),
   autofitMixed: read('autofit', 'mixed-epyc-avx2'),

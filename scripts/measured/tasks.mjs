@@ -85,3 +85,12 @@ export function size() {
   })
   return [caption, table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
 }
+
+export function applications() {
+  const rows = results.applications
+  const lines = rows.map((row) => {
+    const [dataset, seconds] = fromNote(row, /^(.*), (\d+) s$/)
+    return [row.case, dataset, `${row.unit} ${row.ours.toFixed(3)}`, seconds]
+  })
+  return [sourceOf(rows).caption, table(['Task', 'Dataset', 'Score', 'Whole command, s'], lines)]
+}
