@@ -81,7 +81,8 @@ function requireFit(opened: Opened, flags: ModelFlags): void {
   if (media && !classes) refuse(['top'], 'a classifier', 'a model without classes')
   if (media?.target?.kind !== 'boxes' || flags.values) refuse(['minScore'], 'predicted boxes')
   if (media?.input.kind === 'image') {
-    const side = Math.max(...media.input.size)
+    // The flag names the height for a pretrained classifier, and otherwise the longer side.
+    const side = media.input.resize ? media.input.size[0] : Math.max(...media.input.size)
     if ((flags.imageSize ?? side) !== side)
       throw new ConfigError(`predict: the input of ${name} is already fixed — expected --image-size ${side}, or none`)
   } else refuse(['imageSize'], 'a pretrained image model')
