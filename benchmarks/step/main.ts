@@ -6,11 +6,11 @@ import { pathToFileURL } from 'node:url'
 import * as ours from 'tutti'
 import { type BenchContext, type BenchRow, interleave } from 'tutti/bench'
 
-// The release does not turn off telemetry itself.
+// The first release does not turn off telemetry itself.
 process.env.ORT_DISABLE_TELEMETRY = '1'
 
-/** The first release. */
-const released = 'c3627a3'
+/** The commit to compare with (default: release 0.4.0). */
+const released = process.env['TUTTI_BENCH_COMMIT'] ?? '5c8a058e'
 
 type Library = Pick<typeof ours, 'data' | 'nn' | 'optim' | 'train'>
 
@@ -48,7 +48,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
       }
       const measured = await interleave(() => once(ours), peer && (() => once(peer)), rounds)
       const note = peer === undefined ? { note: `git history without ${released}` } : {}
-      yield { case: `${system} ×${workers}, ${model}`, unit: 'ms a step', ...measured, peerName: `release ${released}`, ...note }
+      yield { case: `${system} ×${workers}, ${model}`, unit: 'ms a step', ...measured, peerName: `commit ${released}`, ...note }
     }
   }
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -110,7 +111,7 @@ describe('with files of the user', () => {
     await mkdir(join(home, 'benchmarks/jobs'), { recursive: true })
     await write('benchmarks/jobs/main.ts', "export function* run({ log }) { log('whole jobs') }")
     using _ = vi.spyOn(process, 'cwd').mockReturnValue(home)
-    expect(await tutti('bench', 'fit')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('whole jobs') })
+    expect(await tutti('bench', 'fit', '--quick')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('whole jobs') })
   })
 
   it('runs a benchmark file and states ratio, spread and machine', async () => {
@@ -127,13 +128,14 @@ export async function run({ log, quick }: { log(line: string): void; quick: bool
 }
 `,
     )
-    const text = await tutti('bench', file)
+    const text = await tutti('bench', file, '--wait', '0')
     expect(text).toMatchObject({ exitCode: 0 })
     expect(text.stderr).toContain('measuring')
     expect(text.stdout).toMatch(/^copy +ms +1\.00 +3\.00 +2\.00 +±1\.0 % +memcpy$/m)
     expect(text.stdout).toMatch(/^sum .*– +– .*numpy \(pip install numpy\)$/m)
     const report = JSON.parse((await tutti('bench', file, '--quick', '--json')).stdout) as Record<string, unknown>
     expect(report).toMatchObject({ threads: '1 each', versions: { node: process.versions.node, peer: '3.1' } })
+    if (existsSync('.git')) expect(report['commit']).toMatch(/^[\da-f]{8,}\+?$/)
     expect((report['rows'] as { peer: number | null }[])[0]!.peer).toBe(2)
   })
 
@@ -147,11 +149,11 @@ export async function run({ log, quick }: { log(line: string): void; quick: bool
 `,
     )
     vi.stubEnv('XDG_CACHE_HOME', home)
-    const failed = await tutti('bench', file, '--json')
+    const failed = await tutti('bench', file, '--quick', '--json')
     expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('bench: the peer ended') })
     expect((JSON.parse(failed.stdout) as { rows: unknown[] }).rows).toHaveLength(1)
     vi.stubEnv('STOPPED', '1')
-    const stopped = await tutti('bench', file)
+    const stopped = await tutti('bench', file, '--quick')
     expect(stopped).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^copy +ms/m) })
   })
 

@@ -1,5 +1,4 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { loadavg } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isModuleFile } from '../../base/files/module-file.ts'
@@ -15,11 +14,14 @@ import { formatNumber, formatRatio, formatSpread } from '../../base/text/format.
 import { argument, integerIn, parseOneOf } from '../terminal/parse.ts'
 import { formatTable } from '../terminal/table.ts'
 import { installedVersions } from '../../base/files/versions.ts'
+import { packageCommit } from '../../base/files/package-commit.ts'
+import { quietLoad, waitForQuiet } from '../../experiments/compare/quiet-machine.ts'
 import { pathArgument } from '../files/declared-paths.ts'
 
 interface BenchOptions {
   readonly rounds?: number
   readonly quick?: true
+  readonly wait?: number
   readonly device?: 'cpu' | 'gpu'
 }
 
@@ -36,6 +38,7 @@ export const addBench: AddCommand = (program, { output }) => {
     .addArgument(pathArgument('input', '[name]', 'a folder of benchmarks/, or the path of a benchmark file'))
     .option('--rounds <n>', 'rounds per case, at least 3 (default: set by the benchmark)', integerIn({ min: 3 }))
     .option('--quick', 'use fewer iterations; good for a first look, but not for reporting')
+    .option('--wait <seconds>', 'maximum time to wait for an idle machine (default: 120, or 0 with --quick)', integerIn({ min: 0 }))
     .option(
       '--device <cpu|gpu>',
       'with gpu, the benchmark models measures a GPU against one core (default: cpu)',
@@ -52,8 +55,10 @@ export const addBench: AddCommand = (program, { output }) => {
       const benchmark = requireBenchmark(file, await importUserModule(file))
       if (options.device === 'gpu' && !benchmark.measuresGpu)
         throw new ConfigError(`bench: ${name} measures no GPU — expected a benchmark that does, such as models (leave out --device)`)
-      const load = loadavg()[0]! / machineInfo().cores
-      if (load > quietLoad) output.note(`the machine is busy (load ${formatNumber(load)} of its cores): figures will be noisy`)
+      const { wait = options.quick ? 0 : 120 } = options
+      const load = await waitForQuiet(wait, (first) => output.note(`${busyText(first)}; waiting up to ${wait} s (--wait 0 starts at once)`))
+      if (load > quietLoad) output.note(`${busyText(load)}, so the figures will be noisy`)
+      const commit = packageCommit()
       const unfinished = unfinishedRows(name, options)
       const context: BenchContext = {
         kept: unfinished.kept,
@@ -90,6 +95,7 @@ export const addBench: AddCommand = (program, { output }) => {
         threads: benchmark.threads ?? 'as each row says',
         machine,
         versions: { ...installedVersions(), ...benchmark.versions?.() },
+        ...(commit && { commit }),
         load,
         rows,
       }
@@ -117,8 +123,7 @@ function unfinishedRows(name: string, options: BenchOptions) {
   }
 }
 
-/** The highest load, as a fraction of the cores, at which the machine counts as quiet. */
-const quietLoad = 0.3
+const busyText = (load: number): string => `other programs use ${Math.round(100 * load)} % of the cores`
 
 function benchmarkFolders(): string[] {
   const own = fileURLToPath(new URL('../../../benchmarks', import.meta.url))
@@ -150,11 +155,11 @@ function requireBenchmark(file: string, module: Readonly<Record<string, unknown>
   )
 }
 
-function formatReport({ name, threads, machine, versions, rows }: BenchReport): string {
+function formatReport({ name, threads, machine, versions, commit, load, rows }: BenchReport): string {
   const software = Object.entries(versions).map(([part, version]) => `${part} ${version}`)
   const head = [
     `${name} · ${machine.cpu}, ${machine.cores} cores, ${machine.simd[0] ?? 'no SIMD'}, ${machine.platform} · threads: ${threads}`,
-    software.join(', '),
+    [...software, ...(commit ? [`commit ${commit}`] : []), `load ${load.toFixed(2)}`].join(', '),
   ]
   const table = formatTable<BenchRow>(rows, [
     { title: 'case', value: (row) => row.case },

@@ -64,7 +64,9 @@ export interface BenchReport {
   readonly machine: { readonly cpu: string; readonly cores: number; readonly simd: readonly string[]; readonly platform: string }
   /** The versions of Node, tutti, ONNX Runtime and the baselines. */
   readonly versions: Readonly<Record<string, string>>
-  /** The one-minute load average before the first round, divided by the number of cores. Above 0.3, the results are noisy. */
+  /** The Git commit of a clone, with a plus if its sources were changed since. */
+  readonly commit?: string
+  /** The share of the cores that other programs used before the first round. Above 0.3, the results are noisy. */
   readonly load: number
   readonly rows: readonly BenchRow[]
 }

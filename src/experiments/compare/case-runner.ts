@@ -1,9 +1,7 @@
-import { spawnSync } from 'node:child_process'
-import { existsSync, rmSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { rmSync } from 'node:fs'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, TuttiError } from '../../base/errors.ts'
+import { packageCommit } from '../../base/files/package-commit.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
@@ -120,12 +118,3 @@ function restore(file: string, text: string | undefined): void {
 }
 
 const skipped = (reason: string): Outcome => ({ type: 'skipped', reason })
-
-/** The Git commit of this package, with a plus if its sources were changed since. Undefined unless it runs from a clone. */
-function packageCommit(): string | undefined {
-  const cwd = dirname(createRequire(import.meta.url).resolve('tutti/package.json'))
-  if (!existsSync(join(cwd, '.git'))) return undefined
-  const git = (...args: string[]): string => spawnSync('git', args, { cwd, encoding: 'utf8' }).stdout?.trim() ?? ''
-  const commit = git('rev-parse', '--short=8', 'HEAD')
-  return commit === '' ? undefined : `${commit}${git('--no-optional-locks', 'status', '--porcelain', '--', 'src') === '' ? '' : '+'}`
-}

@@ -1,4 +1,4 @@
-/** Finds out whether other programs disturb the runs of a comparison. */
+/** Finds out whether other programs disturb the runs of a comparison or a benchmark. */
 import { cpus } from 'node:os'
 import { setTimeout } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
@@ -8,14 +8,12 @@ import { median } from '../../base/statistics.ts'
 import type { RunSummary } from '../../engine/records/record.ts'
 import { mostSlowdown } from './verdict/warnings.ts'
 
-/** The operating system counts in ticks of 10 ms, so this measures a core to about a tenth. */
-const sampleMs = 100
-
 /**
  * Measures how many cores other programs leave idle. Call it while no run is active. The load average would not do, because it includes
- * the earlier runs of the comparison. If the platform reports no times, all cores count as idle.
+ * the earlier runs. If the platform reports no times, all cores count as idle.
+ * @param sampleMs - The operating system counts in ticks of 10 ms, so the default measures a core to about a tenth
  */
-async function measureIdleCores(): Promise<number> {
+async function measureIdleCores(sampleMs = 100): Promise<number> {
   const [before, ownBefore] = [coreTimes(), process.cpuUsage()]
   await setTimeout(sampleMs)
   const [after, own] = [coreTimes(), process.cpuUsage(ownBefore)]
@@ -31,6 +29,23 @@ function coreTimes(): { readonly cores: number; readonly idleMs: number; readonl
     idleMs: times.reduce((sum, { idle }) => sum + idle, 0),
     allMs: times.reduce((sum, { user, nice, sys, irq, idle }) => sum + user + nice + sys + irq + idle, 0),
   }
+}
+
+/** The highest load at which a benchmark counts as undisturbed. */
+export const quietLoad = 0.3
+
+/**
+ * Waits until the machine is quiet for a second, or until the time is over.
+ * @returns the last load: the share of the cores that other programs used
+ */
+export async function waitForQuiet(timeoutSeconds: number, onWait: (load: number) => void): Promise<number> {
+  const measureLoad = async (): Promise<number> => 1 - (await measureIdleCores(timeoutSeconds > 0 ? 1000 : undefined)) / availableCores()
+  let load = await measureLoad()
+  for (let waited = 0; load > quietLoad && waited < timeoutSeconds; waited++) {
+    if (waited === 0) onWait(load)
+    load = await measureLoad()
+  }
+  return load
 }
 
 const [mostWaits, waitMs] = [3, 2000]
