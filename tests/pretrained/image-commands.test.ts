@@ -1,7 +1,7 @@
 import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
-import { data, loadModel, readRun } from '../../dist/index.js'
+import { data, loadModel, nn, optim, readRun, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
@@ -24,6 +24,18 @@ it('fine-tunes on a folder of mixed sizes, and predicts files, folders and patte
   const lines = stdout.trim().split('\n')
   expect(lines, stderr).toHaveLength(1 + 18 + 2)
   for (const line of lines) expect(line).toMatch(/^pets\/(red|blue)\/\d\.png,\1,[\d.]+,(red|blue),[\d.e-]+$/)
+})
+
+it('resizes a folder of photos for a network that saved no rule for images, and makes them grey', async () => {
+  const rows = await data.readFile(join(folder, 'pets'), { size: [6, 8], channels: 1 })
+  const model = nn.model('grey', { x: [1, 6, 8] }, ({ x }) => nn.dense(nn.flatten(x), 2))
+  const plain = data.fromArrays({ features: new Float32Array(96), shape: [2, 1, 6, 8], target: Int32Array.of(0, 1), classes: ['a', 'b'] })
+  await train({ model, data: plain, optimizer: optim.adam(), globalBatchSize: 2, until: { steps: 1 }, out: join(folder, 'grey') })
+  await using trained = loadModel(join(folder, 'grey'))
+  const { stdout, stderr } = await tutti('predict', 'grey', 'pets', '--values')
+  const values = stdout.trim().split(/[,\n]/).map(Number)
+  expect(values, stderr).toHaveLength(2 * rows.rows)
+  expect(largestDifference(values, (await trained.predict(rows)).values)).toBeLessThan(1e-4)
 })
 
 it('leaves out the same files as data.readFile, also if a whole split is broken, and writes a report', async () => {

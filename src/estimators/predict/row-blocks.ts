@@ -7,6 +7,8 @@ import { partFiles } from '../../data/files/part-files.ts'
 import { csvBlocks } from '../../data/readers/csv-blocks.ts'
 import { type CsvRowOptions, csvRows } from '../../data/readers/csv-rows.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
+import type { ImagesOptions } from '../../data/readers/images.ts'
+import { image } from '../../data/media/inputs/image.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { warnOfUnused } from '../../data/readers/unused-options.ts'
@@ -76,7 +78,12 @@ export async function* rowBlocks(
   const isTable = 'dates' in reader.options && (reader.id !== 'numpy' || options.ignore !== undefined)
   const arrays = reader.id === 'numpy' && input.parts && !isTable && options.target === undefined ? await arrayShapes(path) : undefined
   const inputs = arrays && inputArrays(path, arrays, input.parts!, input.width)
-  const chosen = { ...known, ...(inputs && { inputs, targets: [] }), ...(reader.id === 'numpy' && byteScaling(input.parts ?? [])) }
+  const chosen = {
+    ...known,
+    ...(inputs && { inputs, targets: [] }),
+    ...(reader.id === 'numpy' && byteScaling(input.parts ?? [])),
+    ...(reader.id === 'images' && imageShape(input)),
+  }
   const dataset = await readFile(path, isTable ? await withTarget(path, known, input.width) : chosen, context)
   if (!inputs) requireWidth(path, dataset.features, input)
   const staysSparse = isSparse(dataset.features) && scale === undefined && shift === undefined
@@ -88,6 +95,12 @@ export async function* rowBlocks(
       yield { rows, values: values.length < rows * input.width ? withUnread(values, rows, input) : values }
     }
   }
+}
+
+/** The reader options that give images the size and the channels of a network's only input. */
+function imageShape({ parts = [] }: InputWidth): Pick<ImagesOptions, 'size' | 'channels'> {
+  const fitting = parts.length === 1 ? image.forShape(parts[0].shape) : undefined
+  return fitting ? { size: fitting.size, channels: fitting.channels } : {}
 }
 
 /** Adds zeros for the inputs that a network never reads. */
