@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { lacksPlugins, relativeError } from './plugins.ts'
-import { loadPretrained, optim, readRun, train } from '../../dist/index.js'
+import { loadPretrained, optim, readRun, runWorkload, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { openRecorded, recordedNames, recordedRows } from '../engine/pytorch-models.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
@@ -22,12 +22,16 @@ async function output(line: string): Promise<string> {
 
 /** Each model needs seconds to compile, so `MATRIX=all` is needed for the others. */
 const imported = process.env['MATRIX'] === 'all' ? recordedNames : ['indexing', 'dlrm', 'gru', 'unet']
+const cases = [
+  ...imported.map((name) => ({ name, system: 'solo', workers: 1 })),
+  ...['tp', 'fsdp', 'gpipe'].map((system) => ({ name: 'dlrm', system, workers: 2 })),
+]
 
 describe.skipIf(lacksPlugins())('on the device', () => {
-  it.each(imported)('%s from PyTorch learns and predicts as there', async (name) => {
+  it.each(cases)('$name from PyTorch learns and predicts as there with $system', async ({ name, ...spread }) => {
     const { model, dataset, features, before, after } = openRecorded(name, home)
     const recipe = { loss: 'mean-squared-error', optimizer: optim.sgd({ learningRate: 0.05 }), until: { steps: 3 } } as const
-    await using trained = (await train({ model, data: dataset, ...recipe, globalBatchSize: recordedRows, device: 'gpu' })).model
+    await using trained = (await train({ model, data: dataset, ...recipe, ...spread, globalBatchSize: recordedRows, device: 'gpu' })).model
     const { values } = await trained.predict(features, { batchSize: recordedRows, device: 'gpu' })
     expect(relativeError(values, after)).toBeLessThan(1e-3 * relativeError(before, after))
   })
@@ -40,6 +44,11 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     const predicted = async (device: string) =>
       (await output(`predict gpu reviews.csv --values --device ${device}`)).match(/-?\d\.\d+/g)!.map(Number)
     expect(relativeError(await predicted('gpu'), await predicted('cpu'))).toBeLessThan(1e-3)
+  })
+
+  it('runWorkload takes the device', async () => {
+    const { summary } = await runWorkload('mlp/waveform', { device: 'gpu', fabric: 'virtual', until: { steps: 1 } })
+    expect(summary.device).toMatchObject({ isSoftware: true })
   })
 
   it('a language model continues a text with the same tokens', async () => {
