@@ -2,6 +2,7 @@
 // Writes docs/suite.md and its figures from benchmarks/suite/parts (with dist/, so build first).
 // `--check` writes nothing, and exits with 1 if one of them is out of date.
 import { buildSuiteReport, conditionsOf, figureSvg, markdownText, readParts, tableMarkdown } from '../dist/experiments/suite/for-scripts.js'
+import { table } from './measured/format.mjs'
 import { at, writeOrCheck } from './project.mjs'
 
 const { answers, simulator, sections, source, missingParts, versionNote } = buildSuiteReport(readParts([at('benchmarks/suite')]))
@@ -19,14 +20,14 @@ function figure(name, description) {
   return parts.map((part) => `![${description}](suite-${part.name}.svg)`).join('\n\n')
 }
 
-function familyTable({ columns, rows, ...table }) {
+function familyTable({ columns, rows, ...rest }) {
   const shown = (cells) => cells.filter((_, column) => !leftOut.includes(columns[column].title))
-  const text = tableMarkdown({ ...table, columns: shown(columns), rows: rows.map(shown) }, conditionsOf(table.runs, source))
-  return `### ${table.title}\n\n${text.trim()}`
+  const text = tableMarkdown({ ...rest, columns: shown(columns), rows: rows.map(shown) }, conditionsOf(rest.runs, source))
+  return `### ${rest.title}\n\n${text.trim()}`
 }
 
-function homeGround({ title, sentences, tables: [table] }) {
-  return [`## ${title}`, ...sentences.map(markdownText), tableMarkdown(table, conditionsOf(table.runs, source)).trim()]
+function homeGround({ title, sentences, tables: [gains] }) {
+  return [`## ${title}`, ...sentences.map(markdownText), tableMarkdown(gains, conditionsOf(gains.runs, source)).trim()]
 }
 
 const everySystem = sections.find(({ name }) => name === 'systems')
@@ -37,7 +38,10 @@ const page = [
     ' [The notes](suite-notes.md) explain the surprising results.' +
     (missingParts.length > 0 ? ` These parts have no results yet: ${missingParts.map((part) => `\`${part}\``).join(', ')}.` : ''),
   versionNote,
-  answers.map((answer) => `- **${answer.statement}** ${verdict(answer)}`).join('\n'),
+  table(
+    ['Statement', 'Result'],
+    answers.map((answer) => [`**${answer.statement}**`, verdict(answer)]),
+  ),
   figure('network-100-mbit-s', 'The accuracy of several systems over time, on a slow network'),
   figure('scaling-replicas', 'The throughput of ResNet-20 with up to 1,024 workers'),
   '[Reading the results](suite-notes.md) explains the surprising ones. This command writes the full report, with more columns, and the method, tables and figures of each experiment:',

@@ -32,11 +32,11 @@ describe('the crossover', () => {
     })
 
   it('is interpolated on logarithmic axes', () => {
-    expect(sentencesOf(sweep(0.5, 2), 'rows')![0]).toContain('beats solo from about 10,000 rows on; with the start')
+    expect(sentencesOf(sweep(0.5, 2), 'rows')![0]).toContain('beats solo above about 10,000 rows; with the start')
   })
 
   it('counts only a lead that lasts up to the most rows', () => {
-    expect(sentencesOf(sweep(2, 0.5, 2), 'rows')![0]).toContain('from about 1.00 M rows on')
+    expect(sentencesOf(sweep(2, 0.5, 2), 'rows')![0]).toContain('above about 1.00 M rows')
     expect(sentencesOf(sweep(2, 0.9), 'rows')![0]).toContain('at no size up to 100,000 rows')
   })
 })

@@ -65,12 +65,12 @@ function crossoverRows({ pairs, error = 0 }: Duel, clock: Clock = 'train'): numb
   return Math.exp(before[0] + share * (after[0] - before[0]))
 }
 
-/** `from about 52,000 rows on`. */
+/** `above about 52,000 rows`. */
 export function rangeText(duel: Duel, clock: Clock = 'train'): string {
   const rows = crossoverRows(duel, clock)
   if (rows === 0) return `at every size from ${formatCount(duel.pairs[0]![0].of.rows)} rows on`
   if (rows === Number.POSITIVE_INFINITY) return `at no size up to ${formatCount(duel.pairs.at(-1)![0].of.rows)} rows`
-  return `from about ${formatCount(Number(rows.toPrecision(2)))} rows on`
+  return `above about ${formatCount(Number(rows.toPrecision(2)))} rows`
 }
 
 function crossoverText(duel: Duel): string {

@@ -112,11 +112,11 @@ export const partition: Experiment = {
       const [even, ...uneven] = Object.keys(partitions).map((name) => results.find(`partition: ${name}`, { system }))
       const worst = uneven.reduce((lowest, each) => (scoreOf(each) < scoreOf(lowest) ? each : lowest))
       const points = scoreOf(even!) - scoreOf(worst)
-      return { text: `${(100 * points).toFixed(1)} for ${system}`, isClear: points > Math.max(scoreRange(even!), scoreRange(worst)) }
+      return { text: `${(100 * points).toFixed(1)} points for ${system}`, isClear: points > Math.max(scoreRange(even!), scoreRange(worst)) }
     })
     return {
       truths: [falls.some(({ isClear }) => isClear)],
-      sentence: `The worse uneven partition costs these points of accuracy: ${joinWords(falls.map(({ text }) => text))}`,
+      sentence: `With unevenly divided rows, the accuracy falls by up to ${joinWords(falls.map(({ text }) => text))}`,
     }
   },
 }

@@ -93,7 +93,7 @@ export const rows: Experiment = {
     )
     const numUndecided = small.filter((truth) => truth === undefined).length
     const undecided = numUndecided > 0 ? ` (${numUndecided} undecided)` : ''
-    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads${undecided}; four hosts at 1 Gbit/s beat one ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
+    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads${undecided}. Four hosts at 1 Gbit/s are faster than one host ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
     return { truths: [unanimous(small), unanimous(wins)], sentence }
   },
 }
