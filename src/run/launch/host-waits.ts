@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 
-/** The waits in ms. A variable such as `TUTTI_HOSTS_POLL_MS` replaces each; docs/how-to/cluster.md explains them. */
+/** The waits in ms. A variable such as `TUTTI_HOSTS_POLL_MS` replaces each; docs/hosts.md explains them. */
 const defaultMs = { POLL: 5000, STABLE: 10_000, WAIT: 600_000, PAUSE: 60_000, PROGRAM: 30_000 } as const
 
 /** @throws {ConfigError} if the variable is not a time that a timer accepts */
