@@ -73,7 +73,7 @@ export class Mirror {
     this.#download(this.#within(host))
   }
 
-  /** Sets {@link madeUp} until the result is disposed. */
+  /** Sets `madeUp` until the result is disposed. */
   rehearse(madeUp: 'edges' | 'all'): Disposable {
     this.madeUp = madeUp
     return {

@@ -38,7 +38,7 @@ export class HoeffdingModel {
     this.#likelihoods = new Float64Array(shape.classes)
   }
 
-  /** Restores a copy of a {@link state}. @throws {CheckpointError} if the arrays do not fit together */
+  /** Restores a copy of a {@link HoeffdingModel.state}. @throws {CheckpointError} if the arrays do not fit together */
   static from(state: State, columns?: RowRange): HoeffdingModel {
     const { rules, rows, categories, nodes, thresholds, tallies, statistics } = state
     const shape = { classes: statistics.shape[1], categories: Int32Array.from(categories.values) }

@@ -13,7 +13,7 @@ export class CountedTable extends QTable {
   readonly #visits: Visits
   readonly #states: OneHotStates
 
-  /** @param numbers - Memory for {@link numbers}, if several threads share the table */
+  /** @param numbers - Memory for {@link CountedTable.numbers}, if several threads share the table */
   constructor(environment: EnvironmentInfo, numbers?: F32) {
     const pairs = widthOf(environment) * environment.actions
     const own = numbers?.subarray(0, 2 * pairs) ?? new Float32Array(2 * pairs)

@@ -100,7 +100,7 @@ export class SoftLearner {
     return { ...learned(policy), ...Object.fromEntries(ofCritics), [targetPrefix]: { shape: [targets.length], values: targets } }
   }
 
-  /** Restores the critics and their targets from a {@link state}. Without one, the targets become a copy of the critics. */
+  /** Restores the critics and their targets from a {@link SoftLearner.state}. Without one, the targets become a copy of the critics. */
   restore(state: State | undefined): void {
     const { critics, targets } = this.#networks
     const ofCritics = Object.entries(state ?? {}).filter(([name]) => name.startsWith(criticPrefix))
