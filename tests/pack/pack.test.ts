@@ -1,9 +1,9 @@
 /** The tarball of a clone without dist/, installed into an empty project, without install scripts. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type BuildOptions } from 'esbuild'
 import { publint } from 'publint'
@@ -42,7 +42,7 @@ async function copyClone(clone: string): Promise<void> {
   await mkdir(join(clone, '.build'), { recursive: true })
   const files = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isFile() && entry.name !== '.git')
   // The stamp of the kernels depends on the times of the files, which Node's own `cp` would round.
-  execFileSync('cp', ['-pR', 'src', 'scripts', ...files.map((file) => file.name), clone], { cwd: root })
+  execFileSync('cp', ['-pR', 'src', 'scripts', 'docs', 'examples', ...files.map((file) => file.name), clone], { cwd: root })
   await copyFile(join(root, '.build/kernels.stamp'), join(clone, '.build/kernels.stamp'))
   const config = JSON.parse(readFileSync(join(root, 'tsconfig.build.json'), 'utf8'))
   config.compilerOptions.noCheck = true
@@ -78,10 +78,22 @@ describe('the tarball', () => {
       expect(packed).toContain(file)
     expect(packed).toContain('dist/systems/reinforcement/parts/gym/bridge.py')
     const stray = packed.filter(
-      (file) => !file.startsWith('dist/') && !/^(package\.json|LICENSE|NOTICE|README\.md|CHANGELOG\.md)$/.test(file),
+      (file) => !/^(dist|docs|examples)\//.test(file) && !/^(package\.json|LICENSE|NOTICE|(README|CHANGELOG|CONTRIBUTING)\.md)$/.test(file),
     )
     expect(stray).toEqual([])
     expect(packed.filter((file) => /\.test\.|tsbuildinfo|\/client\//.test(file))).toEqual([])
+  })
+
+  it.each(['docs', 'examples'])('contains all files of %s/', (folder) => {
+    const files = readdirSync(join(root, folder), { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+    expect(packed).toEqual(expect.arrayContaining(files.map((file) => relative(root, join(file.parentPath, file.name)))))
+  })
+
+  it('contains every file and folder that the README links to', () => {
+    const links = readFileSync(join(root, 'README.md'), 'utf8').matchAll(/(?:\]\(|(?:href|src)=")(?![a-z]+:)([^)"#\s]+)/g)
+    const targets = Array.from(links, ([, target]) => join(target!, '/'))
+    expect(targets).not.toEqual([])
+    expect(targets.filter((target) => !packed.some((file) => `${file}/`.startsWith(target)))).toEqual([])
   })
 
   it('contains ONNX Runtime for this platform only, with its licences', () => {
@@ -196,10 +208,9 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(await node('apart.mjs')).toMatchObject({ status: 0, stderr: '' })
   })
 
-  it('runs an unchanged example', slow, async ({ expect }) => {
+  it('runs a copy of a packed example', slow, async ({ expect }) => {
     // This example needs no dataset. tests/examples runs all examples.
-    await mkdir(join(project, 'examples'))
-    for (const file of ['own-table.ts', 'customers.csv']) await copyFile(join(root, 'examples', file), join(project, 'examples', file))
+    await cp(join(project, 'node_modules/tutti/examples'), join(project, 'examples'), { recursive: true })
     const { status, stdout, stderr } = await run(bin(), ['exec', 'examples/own-table.ts'], project)
     expect([status, stderr]).toEqual([0, ''])
     expect(stdout).toMatch(/^accuracy on new rows \d/m)
