@@ -28,7 +28,7 @@ const sharingCommands = [
 const sharingSites = ['tests/sites/*.test.ts']
 
 /** Tests that download models or packages. They share processes, too. */
-const online = ['tests/{pack,pretrained}/**/*.test.ts']
+const online = ['tests/{pack,pretrained}/**/*.test.ts', 'tests/docs/site.test.ts']
 
 /** Tests that measure or count their threads and processes. Like a user's program, they have no flags for V8, and no share-workers.ts. */
 const alone = ['tests/**/*.alone.test.ts', 'tests/{compare/cases,contracts/threads,stream/memory}.test.ts']
