@@ -1,4 +1,4 @@
-/** An agent learns to balance a pole with PPO. Its policy is saved, loaded and animated. Run it with `npx tsx examples/agent.ts`. */
+/** An agent learns to balance a pole with PPO. Its policy is saved, loaded and animated. Run it with `tutti exec examples/agent.ts`. */
 import { writeFileSync } from 'node:fs'
 import { load, train } from 'tutti'
 

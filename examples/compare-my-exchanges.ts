@@ -1,4 +1,4 @@
-/** Compares two custom systems with `bsp`, on four virtual workers. Run it with `npx tsx examples/compare-my-exchanges.ts`. */
+/** Compares two custom systems with `bsp`, on four virtual workers. Run it with `tutti exec examples/compare-my-exchanges.ts`. */
 import { data, nn, optim, schedule, train } from 'tutti'
 import ringGossip from './my-gossip.ts'
 import topK from './my-top-k.ts'

@@ -1,4 +1,4 @@
-/** Compares custom systems with built-in ones, on the same rows, seeds and budget. Run it with `npx tsx examples/compare-my-system.ts`. */
+/** Compares custom systems with built-in ones, on the same rows, seeds and budget. Run it with `tutti exec examples/compare-my-system.ts`. */
 import { compare, type Comparison } from 'tutti'
 import gradientDescent from './my-statistic.ts'
 import growingLocal from './my-system.ts'

@@ -1,5 +1,5 @@
 /**
- * Federated learning for a few large clients and for many small ones. Run it with `npx tsx examples/federated.ts`.
+ * Federated learning for a few large clients and for many small ones. Run it with `tutti exec examples/federated.ts`.
  *
  * Four lenders predict incomes without showing the server their updates. Then each patient is a client, and the model is private.
  */

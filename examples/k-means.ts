@@ -1,5 +1,5 @@
 /**
- * k-means on MNIST: ten clusters of handwritten digits, with one worker and with two. Run it with `npx tsx examples/k-means.ts`.
+ * k-means on MNIST: ten clusters of handwritten digits, with one worker and with two. Run it with `tutti exec examples/k-means.ts`.
  *
  * The number of workers is an option of `fit`, not of the model. Both fits find the same clusters.
  */

@@ -1,5 +1,5 @@
 // Sends a finished run to an MLflow server, with its options, its curves and its files.
-//   MLFLOW_TRACKING_URI=http://127.0.0.1:5000 npx tsx examples/mlflow.ts runs/customers
+//   MLFLOW_TRACKING_URI=http://127.0.0.1:5000 tutti exec examples/mlflow.ts runs/customers
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { readRun } from 'tutti'

@@ -1,6 +1,6 @@
 /**
  * Trains on rows in typed arrays, with early stopping, and then continues on rows from a stream.
- * Run it with `npx tsx examples/own-arrays.ts`.
+ * Run it with `tutti exec examples/own-arrays.ts`.
  */
 import { data, load, nn, optim, type RunEvent, schedule, train } from 'tutti'
 

@@ -1,5 +1,5 @@
 /**
- * Learns from a stream of deliveries whose rule changes on the way. Run it with `npx tsx examples/stream.ts`.
+ * Learns from a stream of deliveries whose rule changes on the way. Run it with `tutti exec examples/stream.ts`.
  *
  * The source is an async generator that never ends. A file, a Node stream or a message queue works in the same way.
  */

@@ -1,5 +1,5 @@
 /**
- * LeNet-5 on MNIST with two workers. Run it with `npx tsx examples/train-lenet5.ts`.
+ * LeNet-5 on MNIST with two workers. Run it with `tutti exec examples/train-lenet5.ts`.
  *
  * To train on a cluster, set `fabric` to 'mpi' and list the hosts (docs/how-to/cluster.md).
  */
