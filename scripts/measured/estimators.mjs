@@ -1,5 +1,5 @@
 // The blocks of docs/measured.md about estimators and tables.
-import { comparison, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
+import { comparison, comparisonsByRun, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
 import { fromNote, only, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
 
 /** The title of a case, without the words that its baseline or its family already imply. */
@@ -73,14 +73,18 @@ export function autofit() {
   return [sourceOf(results.autofit).caption, table(['Score', 'Baseline', 'Wins', 'Ties', 'Losses', 'Mean rank'], lines)]
 }
 
-export function jobs() {
-  const ofDriver = results.jobs.filter((row) => row.case.includes(' on MPI'))
-  const timed = results.jobs.filter((row) => !ofDriver.includes(row))
-  const more = { 'Score, tutti / baseline': (row) => /^\w+ ([\d.]+ \/ .*)/.exec(row.note)?.[1] ?? '' }
+const jobsOfParts = (...parts) => results.jobs.filter(({ report }) => parts.some((part) => report.path.includes(`/${part}-`)))
+const withScores = { more: { 'Score, tutti / baseline': (row) => /^\w+ ([\d.]+ \/ .*)/.exec(row.note)?.[1] ?? '' } }
+
+export const jobs = () => comparisonsByRun(jobsOfParts('flights', 'media'), withScores)
+
+export function otherJobs() {
+  const ofDriver = jobsOfParts('driver')
   const growth = ofDriver.map((row) => [row.case, ...[row.ours, row.peer].map((value) => `${number(value)} ${row.unit}`)])
   return [
-    ...(timed.length > 0 ? [sourceOf(timed).caption, comparison(timed, { more })] : []),
-    ...(growth.length > 0 ? [sourceOf(ofDriver).caption, table(['Case', 'All rows', 'A tenth of the rows'], growth)] : []),
+    ...comparisonsByRun(jobsOfParts('cores', 'forest', 'spark', 'tickets', 'wide'), withScores),
+    sourceOf(ofDriver).caption,
+    table(['Case', 'All rows', 'A tenth of the rows'], growth),
   ]
 }
 

@@ -1,5 +1,5 @@
 // Formats the figures, tables and sources of docs/measured.md.
-import { byRatio, median, reports, slower, threadPairs, titleOf } from './results.mjs'
+import { byRatio, median, slower, threadPairs, titleOf } from './results.mjs'
 
 const distinct = (values) => [...new Set(values)]
 
@@ -36,10 +36,8 @@ export function table(head, lines) {
   return [line(head), `|${'---|'.repeat(head.length)}`, ...lines.map(line)].join('\n')
 }
 
-/** The versions that all result files share. The page names them once. */
-export const sharedVersions = Object.entries(reports[0].versions).filter(([name, version]) =>
-  reports.every(({ versions }) => versions[name] === version),
-)
+/** Only the result files name these versions. */
+const minorPackages = ['numpy', 'onnxruntime', 'koffi']
 
 /**
  * Describes where rows come from. `caption` names the command, and the machine and versions of each result file.
@@ -49,20 +47,28 @@ export function sourceOf(rows) {
   const files = distinct(rows.map((row) => row.report))
   const signs = ['', '†', '‡', '§', '¶', '‖', '◊']
   if (files.length > signs.length) throw new Error(`docs-measured: a table has ${files.length} result files (add a sign for each)`)
-  const machines = files.map(({ machine, versions, load, path }, index) => {
+  const machines = files.map(({ machine, versions, commit, load, path }, index) => {
     const processor = `${machine.cpu.replaceAll(/\(R\)|Processor @ /g, '')}, ${machine.simd[0].replace(' VNNI', '')}, ${machine.cores} cores`
-    const own = Object.entries(versions).filter(([name]) => name !== 'numpy' && !sharedVersions.some(([shared]) => shared === name))
-    const facts = [...own.map((each) => each.join(' ')), `load ${load.toFixed(1)}`]
-    return `${signs[index]}[${processor}](../${path}) (${facts.join(', ')})`
+    const own = Object.entries(versions).filter(([name]) => !minorPackages.includes(name))
+    const facts = [...own.map((each) => each.join(' ')), ...(commit ? [`commit ${commit}`] : []), `load ${load.toFixed(1)}`]
+    return `${signs[index]}[${processor}](/${path}) (${facts.join(', ')})`
   })
   const { benchmark } = files[0]
   // If only a part of a benchmark has run, its report has the name of that file.
   const names = distinct(files.map(({ name }) => name))
   const command = `tutti bench ${names.length === 1 ? names[0] : benchmark}`
   return {
-    caption: `[\`${command}\`](../benchmarks/${benchmark}/README.md) on ${machines.join('; ')}.`,
+    caption: `[\`${command}\`](/benchmarks/${benchmark}/README.md) on ${machines.join('; ')}.`,
     mark: (row) => signs[files.indexOf(row.report)],
   }
+}
+
+/** A caption and a {@link comparison} for each result file, so that no table mixes runs. */
+export function comparisonsByRun(rows, options) {
+  return distinct(rows.map((row) => row.report)).flatMap((report) => {
+    const own = rows.filter((row) => row.report === report)
+    return [sourceOf(own).caption, comparison(own, options)]
+  })
 }
 
 /** One line for each row. A unit or baseline that all rows share moves to the head. */

@@ -1,5 +1,17 @@
 // The blocks of docs/measured.md about one worker that trains or runs a network.
-import { bothSides, comparison, factor, groupComparison, medianRatio, number, range, sourceOf, table, threadComparison } from './format.mjs'
+import {
+  bothSides,
+  comparison,
+  comparisonsByRun,
+  factor,
+  groupComparison,
+  medianRatio,
+  number,
+  range,
+  sourceOf,
+  table,
+  threadComparison,
+} from './format.mjs'
 import { fromNote, only, results, select, titleOf } from './results.mjs'
 
 export function models() {
@@ -12,28 +24,22 @@ export function models() {
     sourceOf(rows).caption,
     threadComparison(rows, { more: { Share: (row) => fromNote(row, /^(\d+ %)/)[0] } }),
     `The medians are ${one.median} on one thread and ${two.median} on two. The geometric means are ${one.mean} and ${two.mean}.`,
-    ...compiledModels(),
   ]
 }
 
-/** A table for each result file that has times of torch.compile. It includes those of PyTorch, unless the main table shows them. */
-function compiledModels() {
-  const files = Object.values(results).filter((rows) => rows.some((row) => row.peerName === 'torch.compile'))
-  return files.flatMap((all) => {
-    const rows = select(all, all === results.models ? /; torch\.compile/ : /with oneDNN; ms\/step; (PyTorch|torch\.compile)/)
-    return [sourceOf(rows).caption, threadComparison(rows, { label: (row) => `${titleOf(row)}, against ${row.peerName}` })]
-  })
+export function compiledModels() {
+  const rows = select(results.models, /; torch\.compile/)
+  return [sourceOf(rows).caption, threadComparison(rows)]
 }
 
 export function otherModels() {
-  const { modelsOnXeon: xeon, modelsOnAvx2: epyc } = results
+  const xeon = results.modelsOnXeon
   const usual = new Set(results.models.map(titleOf))
   const steps = select(xeon, /ms\/step; PyTorch/)
   const groups = {
     'steps, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => usual.has(titleOf(row))),
     'full-size image networks, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => !usual.has(titleOf(row))),
     'these two groups, tutti without oneDNN': select(steps, /1 thr, without/),
-    'steps, 2 threads': select(epyc, /2 thr, with oneDNN; ms\/step; PyTorch/),
     'peak memory': select(xeon, /^[\w-]+, peak memory, with oneDNN/),
     'steps against TensorFlow.js (Wasm)': select(xeon, /tfjs/),
     'eight stages against the whole model': select(xeon, /with oneDNN.*uncut/),
@@ -90,7 +96,7 @@ export function pretrained() {
 }
 
 export function languageModel() {
-  return [sourceOf(results.languageModel).caption, comparison(results.languageModel, { more: { Note: (row) => row.note ?? '' } })]
+  return comparisonsByRun(results.languageModel, { more: { Note: (row) => row.note ?? '' } })
 }
 
 export function translation() {
@@ -126,5 +132,5 @@ export function startOnHosts() {
 }
 
 export function step() {
-  return [sourceOf(results.step).caption, `Against the first release, the ratios of a training step are ${range(results.step)}.`]
+  return comparisonsByRun(results.step)
 }

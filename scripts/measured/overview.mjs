@@ -1,13 +1,14 @@
-// The blocks at the top of docs/measured.md.
-import { factor, medianRatio, range, sharedVersions, table } from './format.mjs'
-import { byRatio, faster, only, reports, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
+// The overview in docs/measured.md.
+import { factor, medianRatio, range, table } from './format.mjs'
+import { byRatio, faster, only, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
 
 const ratioOf = (rows, pattern) => factor(only(rows, pattern).ratio)
 const lowest = (rows) => factor(byRatio(rows)[0].ratio)
 const highest = (rows) => factor(byRatio(rows).at(-1).ratio)
 const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).length}: down to ${lowest(rows)}`)
+const versionsOf = (rows) => [...new Set(rows.map(({ report }) => report.versions.tutti))].sort().join(', ')
 
-/** Ten lines, each with a task, the cases in which tutti is faster, and those in which it is slower. */
+/** Ten lines, each with a task, the cases in which tutti is faster and slower, and the versions that were measured. */
 export function summary() {
   const { allreduce, busy, classical, data, models, modelsOnXeon, predict, pretrained, rl, scaling, streams, systems } = results
   const steps = select(models, /2 thr.*ms\/step; PyTorch/)
@@ -21,66 +22,63 @@ export function summary() {
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}`,
+      `on one thread, ${losses(select(models, /1 thr.*ms\/step; PyTorch/))}; without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}`,
+      versionsOf([...models, ...modelsOnXeon]),
     ],
     [
-      '[Fine-tuning](#pretrained-models-pretrained), against PyTorch',
+      '[Fine-tuning](/benchmarks/pretrained/README.md#results), against PyTorch',
       `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}; steps and generation of SmolLM2: ${range(select(results.languageModel, /; (s|s CPU|tokens\/s);/))}`,
       `loading RoBERTa: ${lowest(select(pretrained, /^loading RoBERTa/))}`,
+      versionsOf([...pretrained, ...results.languageModel]),
     ],
     [
-      '[Two workers](#two-workers-scaling-busy), against one',
+      '[Two workers](/benchmarks/scaling/README.md#results), against one',
       `${jobs.length} jobs on threads: up to ${highest(jobs)}, geometric mean ${factor(only(scaling, /^geometric.*threads;/).ours)}`,
       `${slower(jobs).length} of these jobs; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
+      versionsOf([...scaling, ...systems, ...busy]),
     ],
     [
-      '[Communication](#systems-systems)',
+      '[Communication](/benchmarks/systems/README.md#results)',
       `that MLP, against the same strategy in PyTorch: ${range(select(systems, /, 2 .*; (?!solo)[^;]*$/))}`,
       `a small all-reduce on MPI, against C: ${range(select(allreduce, /^4 KiB, 2 MPI/))}`,
+      versionsOf([...systems, ...allreduce]),
     ],
     [
-      '[Estimators](#estimators-classical-kmeans-boosting) on one thread, against scikit-learn and others',
+      '[Estimators](/benchmarks/classical/README.md#results) on one thread, against scikit-learn and others',
       `${faster(estimators).length} of ${estimators.length} comparisons; the median of all is ${medianRatio(estimators)}`,
       losses(estimators),
+      versionsOf(classical),
     ],
     [
-      '[Estimators on two threads](#when-a-second-thread-is-slower), against one',
+      '[Estimators on two threads](/benchmarks/classical/README.md#results), against one',
       `${faster(gains).length} of ${gains.length} cases: up to ${highest(gains)}`,
       `${slower(gains).length} cases: down to ${factor(worstGain.ratio)} (${titleOf(worstGain).split(',')[0]})`,
+      versionsOf(classical),
     ],
     [
       '[One prediction](#one-prediction-predict)',
       `against scikit-learn: ${range(select(predict, /; scikit-learn$/))}; against PyTorch: ${range(select(predict, /; PyTorch$/))}`,
       losses(predict),
+      versionsOf(predict),
     ],
     [
       '[Streams](#streams-streams), against river',
       `rows per second: ${range(select(streams, /; rows a/))}`,
       `none, but it needs more memory: ${ratioOf(streams, /^memory/)}`,
+      versionsOf(streams),
     ],
     [
-      '[Agents](#reinforcement-learning-rl), against Stable-Baselines3',
+      '[Agents](/benchmarks/rl/README.md#results), against Stable-Baselines3',
       `steps per second: ${range(select(rl, /steps\/s; Stable/))}`,
       `sample efficiency on CartPole: ${range(select(rl, /; steps; Stable/))}`,
+      versionsOf(rl),
     ],
     [
-      '[Reading files](#reading-files-and-large-data-data-size), against pandas',
+      '[Reading files](/benchmarks/data/README.md#results), against pandas',
       `CSV: ${range(select(data, /^CSV.*rows\/s/))}`,
       `Parquet: ${range(select(data, /^Parquet.*rows\/s; pandas$/))}`,
+      versionsOf(data),
     ],
   ]
-  return [table(['Task', 'tutti is faster', 'tutti is slower'], lines)]
-}
-
-/** The load above which `tutti bench` warns of noise. */
-const quietLoad = 0.3
-
-export function conditions() {
-  // The version of tutti is left out, because builds between two releases have the same number.
-  const versions = sharedVersions.filter(([name]) => name !== 'tutti').map((each) => each.join(' '))
-  const noisy = reports.filter(({ load }) => load > quietLoad)
-  return [
-    `All runs used ${versions.join(', ')}. The *load* is the load average per core before a run. ` +
-      `It was above ${quietLoad} in ${noisy.length} of ${reports.length} runs, so trust the ratios more than the times.`,
-  ]
+  return [table(['Task', 'tutti is faster', 'tutti is slower', 'Version'], lines)]
 }

@@ -2,14 +2,10 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { at, readJson } from '../project.mjs'
 
-/** The result files that the page shows. */
-export const reports = []
-
 /** The rows of one file. Each row refers to its `report`, which names the machine. */
 function read(benchmark, file) {
   const path = `benchmarks/${benchmark}/results/${file}-2-cores.json`
   const { rows, ...report } = { ...readJson(at(path)), benchmark, path }
-  reports.push(report)
   return rows.map((row) => ({ ...row, report }))
 }
 
@@ -30,17 +26,17 @@ function allOf(benchmark) {
 /** Add each new result file here. */
 export const results = {
   accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
-  allreduce: read('allreduce', 'epyc-avx512'),
+  allreduce: read('allreduce', 'epyc-avx2'),
   applications: allOf('applications'),
   auto: read('plan', 'auto-skylake'),
   autofit: read('autofit', 'epyc-avx512'),
   autofitMixed: read('autofit', 'mixed-epyc-avx2'),
   boosting: read('boosting', 'epyc-avx2'),
-  boostingOnHosts: read('boosting', 'hosts-skylake'),
+  boostingOnHosts: read('boosting', 'hosts-epyc-avx2'),
   busy: read('busy', 'epyc-avx2'),
   classical: newestOf('classical', 'xgboost-epyc-avx2', 'v0.4-epyc-avx2', 'epyc-avx512', 'skylake', 'epyc-avx2'),
   data: read('data', 'epyc-avx2'),
-  device: read('device', 'skylake'),
+  device: read('device', 'epyc-avx2'),
   faults: read('faults', 'epyc-avx2'),
   forecast: read('forecast', 'epyc-avx2'),
   forecastM3: read('forecast', 'm3-skylake'),
@@ -48,11 +44,9 @@ export const results = {
   kmeans: read('kmeans', 'epyc-avx2'),
   languageModel: ['adapters', 'answers', 'ddp', 'fsdp', 'perplexity'].flatMap((part) => read('pretrained', `${part}-skylake`)),
   mapReduce: read('map-reduce', 'skylake'),
-  models: read('models', 'epyc-avx512'),
-  modelsCompiled: read('models', 'long-epyc-avx2'),
+  models: read('models', 'epyc-avx2'),
   modelsImported: read('models', 'imported-skylake'),
   modelsImportedOnAvx2: read('models', 'imported-skylake-avx2'),
-  modelsOnAvx2: newestOf('models', 'v0.4-epyc-avx2', 'epyc-avx2'),
   modelsOnXeon: read('models', 'cascade-lake'),
   precision: read('precision', 'epyc-avx512'),
   predict: read('predict', 'epyc-avx2'),

@@ -6,7 +6,7 @@ import { cases } from '../../benchmarks/models/cases.ts'
 import type { BenchRow } from '../../src/experiments/bench/bench.ts'
 import { cudaPlugin, lacksPlugins } from './plugins.ts'
 
-const results = new URL('../../benchmarks/device/results/skylake-2-cores.json', import.meta.url)
+const results = new URL('../../benchmarks/device/results/epyc-avx2-2-cores.json', import.meta.url)
 
 // The counts are those of XLA's defaults.
 process.env['XLA_FLAGS'] = ''

@@ -120,6 +120,11 @@ describe('generated pages', () => {
   })
 })
 
+it('no how-to page is much longer than 1,000 words', () => {
+  const numWords = (text: string): number => text.replaceAll(/<!--[\s\S]*?-->/g, '').split(/\s+/).length
+  expect(pages.filter(({ path, text }) => path.startsWith('docs/how-to/') && numWords(text) > 1100).map(({ path }) => path)).toEqual([])
+})
+
 it('the README, the tutorial, the how-to pages and the examples teach only load and predictRows', () => {
   const examples = readdirSync(join(root, 'examples')).map((name) => `examples/${name}`)
   const teaching = ['README.md', 'docs/tutorial.md', ...pagesBelow('docs/how-to'), ...examples.filter((path) => path.endsWith('.ts'))]

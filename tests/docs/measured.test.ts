@@ -13,13 +13,13 @@ const elsewhere = ['claims', 'suite', 'plan', 'quality', 'rl-seeds']
 const benchmarks = readdirSync(join(root, 'benchmarks')).filter((name) => !elsewhere.includes(name))
 
 describe('the page of benchmarks', () => {
-  it('starts with ten tasks', () => {
-    const [first = ''] = /^(\|.*\n)+/m.exec(page) ?? []
-    expect(first.match(/^\| \[/gm)).toHaveLength(10)
+  it('starts with whole jobs, and has at most 5,000 words', () => {
+    expect(/^## .*/m.exec(page)?.[0]).toContain('Whole jobs')
+    expect(page.split(/\s+/).length).toBeLessThanOrEqual(5000)
   })
 
   it('shows both medians, the ratio and the spread in per cent', () => {
-    const { rows } = JSON.parse(read('benchmarks/models/results/epyc-avx512-2-cores.json')) as BenchReport
+    const { rows } = JSON.parse(read('benchmarks/models/results/epyc-avx2-2-cores.json')) as BenchReport
     const { ours, peer, ratio, spread } = rows.find((row) => row.case.startsWith('lenet-5, 1 thr'))!
     const times = `${ours.toPrecision(3)} / ${peer?.toPrecision(3)}`
     expect(page).toContain(`| lenet-5 | ${times} | ${ratio?.toFixed(2)} ± ${Math.round(100 * spread)} % |`)
@@ -27,16 +27,12 @@ describe('the page of benchmarks', () => {
 
   it('has no measured figures outside its generated blocks', () => {
     const prose = page.replaceAll(/<!-- results:[\s\S]*?<!-- end -->/g, '').replaceAll(/`.*?`/g, '')
-    expect(prose.match(/.*(\d\.\d|\d (%|times|ms|µs)|^\|).*/gm)).toBeNull()
+    expect(prose.match(/.*(\d\.\d|\d (%|times|ms|µs)).*/gm)).toBeNull()
   })
 
   it('has every ratio that the README repeats', () => {
     const [speed = ''] = /^## Speed\n[^#]*(#\w[^#]*)*/m.exec(read('README.md')) ?? []
-    // The figures after this link come from the page of the suite.
-    const [ofBenchmarks = '', ofSuite = ''] = speed.split('(docs/suite.md)')
-    const suite = read('docs/suite.md')
-    expect(ofSuite.match(/\d+\.\d+ [s×]/g)?.filter((figure) => !suite.includes(` ${figure}`))).toEqual([])
-    const figures = ofBenchmarks.match(/\d+\.\d+/g) ?? []
+    const figures = speed.match(/\d+\.\d+/g) ?? []
     expect(figures.length).toBeGreaterThan(5)
     expect(figures.filter((figure) => !new RegExp(`[ (]${figure.replace('.', '\\.')}\\D`).test(page))).toEqual([])
   })
@@ -47,28 +43,15 @@ describe('the page of benchmarks', () => {
     for (const file of files) {
       const path = `benchmarks/${name}/results/${file}`
       const { machine } = JSON.parse(read(path)) as BenchReport
-      const link = new RegExp(`\\[([^[]*)\\]\\(\\.\\./${path}\\)`).exec(page)?.[1]
+      const link = new RegExp(`\\[([^[]*cores)\\]\\((\\.\\./${path}|results/${file})\\)`).exec(
+        page + read(`benchmarks/${name}/README.md`),
+      )?.[1]
       expect(link, path).toMatch(new RegExp(`^${machine.cpu.split(/\W/)[0]} .*, ${machine.cores} cores$`))
     }
   })
 
-  it.each(benchmarks)('is where the README of %s sends its readers for figures', (name) => {
-    const readme = read(`benchmarks/${name}/README.md`)
-    const anchor = /measured\.md#([\w-]+)/.exec(readme)?.[1]
-    const heading = new RegExp(`^## (.*\`${name}\`.*)$`, 'm').exec(page)?.[1] ?? ''
-    expect(anchor).toBe(
-      heading
-        .toLowerCase()
-        .replaceAll(/[(),`]/g, '')
-        .replaceAll(' ', '-'),
-    )
-    expect(readme).not.toMatch(/±|\bgoals?\b/i)
+  it.each(benchmarks)('leads to the README of %s, which names no goals', (name) => {
+    expect(page).toContain(`(../benchmarks/${name}/README.md`)
+    expect(read(`benchmarks/${name}/README.md`)).not.toMatch(/\bgoals?\b/i)
   })
-})
-
-it('the results of the common benchmark have every figure that the README repeats', () => {
-  const [table = ''] = /^\| Situation \| Result \| Basis \|\n(\|.*\n)+/m.exec(read('README.md')) ?? []
-  const figures = table.match(/\d+[.,]\d+( ×| rows)/g) ?? []
-  expect(figures.length).toBeGreaterThan(3)
-  expect(figures.filter((figure) => !read('docs/suite.md').includes(` ${figure}`))).toEqual([])
 })
