@@ -8,7 +8,7 @@ import { type BenchContext, type BenchRow, interleave, type PythonAnswer, Python
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen
-export const threads = 'one for Parquet; for CSV, as the readers choose; processor time counts all of them'
+export const threads = 'as the readers choose, but one for Parquet in pandas; processor time counts all of them'
 
 const columns = 20
 const words = ['red', 'green', 'blue', 'yellow', 'black']
