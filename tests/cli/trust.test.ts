@@ -90,3 +90,9 @@ it.each([
   const { exitCode, stderr } = await tutti('fit', '--data', orders, '--out', join(folder, 'never'), ...flags)
   expect([exitCode, stderr.trimEnd().split('\n').at(-1)]).toEqual([2, expect.stringContaining(message)])
 })
+
+it('warns if a network is evaluated on the table that it was trained on', async () => {
+  const dir = join(folder, 'evaluated-network')
+  await tutti('run', '--data', orders, '--steps', '2', '--out', dir)
+  expect((await tutti('evaluate', dir, orders)).stderr).toContain('rows of the training file')
+})

@@ -37,6 +37,8 @@ export interface Profile {
   readonly isNamed: boolean
   /** The name, the number of rows and the target column of the table. Profiles of version 0.3.0 lack them. */
   readonly table?: { readonly name: string; readonly rows: number; readonly target?: string | undefined }
+  /** The test rows, which `table` does not count. They may come from the same file. */
+  readonly testRows?: number | undefined
   /** The column that weighted the rows. */
   readonly weight?: string | undefined
   /** Notes for all predictions, whatever their rows. */

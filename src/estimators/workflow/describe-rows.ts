@@ -11,7 +11,7 @@ import { namesOf, profileOf, saveProfile } from '../trust/profile.ts'
 export function describeRows(dir: string, rows: Dataset, note: (text: string) => void, weight?: string): void {
   // The rows of a group stay at their sites, so only the names of their table and target are kept.
   const hasOwners = ownersOf(rows) !== undefined
-  const profile = { ...(hasOwners ? namesOf(rows) : profileOf(rows)), weight }
+  const profile = { ...(hasOwners ? namesOf(rows) : { ...profileOf(rows), testRows: rows.test?.rows }), weight }
   for (const error of [writeFailure(() => saveProfile(dir, profile)), !hasOwners && writeFailure(() => saveBackground(dir, rows))])
     if (error) note(error.message)
 }

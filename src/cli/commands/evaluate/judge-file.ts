@@ -97,8 +97,8 @@ export async function judgeFile(
 }
 
 export function trainingFileWarnings(source: string, file: string, { rows }: Pick<Scores, 'rows'>): Warning[] {
-  const trained = readProfile(source)?.table
-  if (trained?.name !== basename(file) || trained.rows !== rows) return []
+  const { table: trained, testRows = 0 } = readProfile(source) ?? {}
+  if (trained?.name !== basename(file) || ![trained.rows, trained.rows + testRows].includes(rows)) return []
   const message = `${trained.name} has the name and the number of rows of the training file. If the model has seen these rows, the score is too good.`
   return [{ code: 'duplicates', message }]
 }
