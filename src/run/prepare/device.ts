@@ -31,7 +31,7 @@ export function requireFitsDevice(spec: Partial<TrainSpec>): void {
     )
   if (hasOpenWorkers(spec))
     throw new ConfigError(
-      faultText('train: tutti cannot count the GPUs of other hosts', 'a number of workers', 'none', 'set one for each GPU'),
+      faultText('train: tutti cannot count the GPUs of other hosts', 'a number of workers', 'none', 'set --workers to the number of GPUs'),
     )
 }
 
