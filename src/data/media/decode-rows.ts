@@ -41,10 +41,10 @@ export const decodeSplit: ItemTask<Decoding, readonly Example[], SplitTensors & 
         return [parts[0], await encode(example, kinds.target, extent!)]
       })
     return async (examples) => {
-      const broken = new BrokenFiles()
+      const broken = new BrokenFiles({ isStrict: !skipsBroken })
       const rows: ArrayLike<number>[][] = []
       for (const [{ path }, decoding] of workAhead(examples, filesAtOnce, rowOf)) {
-        const row = await (skipsBroken ? broken.skip(path, decoding) : decoding)
+        const row = await broken.skip(path, decoding)
         if (row) rows.push(row)
       }
       const [features, target] = typesOf(kinds, rows.length).map(zeros)

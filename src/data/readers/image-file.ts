@@ -77,13 +77,17 @@ export async function resizedPixels(
   }
 }
 
-/** The image as a viewer shows it, stretched by the decoder. That is several times faster than the arithmetic of Pillow. */
-export async function stretchedPixels(content: Uint8Array, file: string, [height, width]: ImageResize['size']) {
+/**
+ * The image as a viewer shows it, stretched by the decoder. That is several times faster than the arithmetic of Pillow.
+ * @param usedBits - Only these lowest bits count in an image of 16 bits. Higher values become white
+ */
+export async function stretchedPixels(content: Uint8Array, file: string, [height, width]: ImageResize['size'], usedBits = 16) {
   const sharp = await loadSharp()
   try {
     const image = sharp(content, { ...decoding, autoOrient: true })
-    const { space, autoOrient: upright, orientation = 1 } = await image.metadata()
+    const { space, depth, autoOrient: upright, orientation = 1 } = await image.metadata()
     image.flatten({ background: 'white' }).resize(width, height, { fit: 'fill', kernel: 'linear' })
+    if (depth === 'ushort' && usedBits < 16) image.linear(2 ** (16 - usedBits))
     return { ...(await pixelsOf(image, space, content)), extent: { ...upright, orientation } }
   } catch (error) {
     throw unreadable(file, error)
@@ -101,9 +105,29 @@ export async function extentOf(content: Uint8Array, file: string): Promise<Exten
   }
 }
 
-/** The image as a viewer shows it, for drawing on. */
-export async function viewedImage(content: Uint8Array): Promise<Image> {
-  return (await loadSharp())(content, { failOn: decoding.failOn, autoOrient: true }).flatten({ background: 'white' })
+/** The highest level of an image with 16 bits per channel. Undefined for other images. */
+export async function highestDeepLevel(content: Uint8Array, file: string): Promise<number | undefined> {
+  const sharp = await loadSharp()
+  try {
+    const image = sharp(content, decoding)
+    const { depth, hasAlpha } = await image.metadata()
+    if (depth !== 'ushort') return undefined
+    const { channels } = await image.stats()
+    return Math.max(...(hasAlpha ? channels.slice(0, -1) : channels).map(({ max }) => max))
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/** The image as a viewer shows it, for drawing on. An image of 16 bits is brightened, because it may use only a few of them. */
+export async function viewedImage(content: Uint8Array, file: string): Promise<Image> {
+  const sharp = await loadSharp()
+  const image = sharp(content, { failOn: decoding.failOn, autoOrient: true }).flatten({ background: 'white' })
+  const highest = await highestDeepLevel(content, file)
+  if (!highest) return image
+  // In one pipeline, sharp would also brighten what the caller draws.
+  const brightened = image.linear(2 ** 16 / (highest + 1)).png({ compressionLevel: 0 })
+  return sharp(await brightened.toBuffer())
 }
 
 /** The pixels of a mask: one grey level of 8 or 16 bits, or three bytes of a colour. Transparent pixels are black. */
@@ -173,9 +197,12 @@ export function noteOfBroken(files: readonly string[], noun = 'image'): string {
 export class BrokenFiles {
   readonly #errors = new Map<string, DataError>()
   readonly #noun: string
+  readonly #isStrict: boolean
 
-  constructor(noun = 'image') {
+  /** @param options - With `isStrict`, no file is skipped */
+  constructor({ noun = 'image', isStrict = false } = {}) {
     this.#noun = noun
+    this.#isStrict = isStrict
   }
 
   get files(): readonly string[] {
@@ -196,7 +223,7 @@ export class BrokenFiles {
     try {
       return await decoded
     } catch (error) {
-      if (!(error instanceof DataError)) throw error
+      if (this.#isStrict || !(error instanceof DataError)) throw error
       this.#errors.set(file, error)
       return undefined
     }

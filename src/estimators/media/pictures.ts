@@ -39,7 +39,7 @@ export async function markedPhoto(
 ): Promise<Buffer> {
   const scale = side / Math.max(extent.width, extent.height)
   const [width, height] = [extent.width, extent.height].map((length) => Math.ceil(scale * length))
-  const photo = (await viewedImage(await contentOf(file))).resize(width, height, { fit: 'fill' })
+  const photo = (await viewedImage(await contentOf(file), file.path)).resize(width, height, { fit: 'fill' })
   if (pixels) photo.composite([{ input: tint(pixels, extent, width, height, labels!), raw: { width, height, channels: 4 } }])
   if (boxes) {
     const frames = boxes.map((box) => frameOf(box, scale, Math.max(11, side / 50), labels!))

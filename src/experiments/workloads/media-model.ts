@@ -43,7 +43,8 @@ export async function mediaModel(
   if (side !== undefined && side > longestSide)
     throw new ConfigError(faultText('run: the image size is too large', `at most ${longestSide}`, side, 'try 512'))
   const kind = inputKinds[collection.input]
-  const input = given ? inputOf(given, collection) : await kind.choose(collection, side)
+  const chosen = given ? inputOf(given, collection) : await kind.choose(collection, side)
+  const input = kind.calibrate && !given?.table.media ? await kind.calibrate(chosen, collection) : chosen
   const known = given?.table.media?.target
   const isKnown = known?.kind === found.kind && found.classes.every((name) => known.classes.includes(name))
   const labels = isKnown ? continued(known, found) : found

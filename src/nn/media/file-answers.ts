@@ -56,13 +56,13 @@ export async function answerFiles(
 ): Promise<Answers> {
   const interpret = target && form !== 'raw' ? targetKinds[target.kind].decode : undefined
   const decode = fileDecoder(input, target?.kind !== 'text' ? 'loudest' : interpret ? 'cut' : 'whole')
-  const broken = new BrokenFiles(fileNouns[input.kind])
+  const broken = new BrokenFiles({ noun: fileNouns[input.kind], isStrict: !skipsBroken })
   const [values, findings, answered] = [new GrowableArray('float32'), [] as Finding[], [] as AnsweredFile[]]
   const silent: string[] = []
   for (const group of inGroups(files, groupRows)) {
     const rows: (Decoded & AnsweredFile)[] = []
     for (const [file, decoding] of workAhead(group, filesAtOnce, (each) => withRow(each, () => decode(each)))) {
-      const decoded = await (skipsBroken ? broken.skip(file.path, decoding) : decoding)
+      const decoded = await broken.skip(file.path, decoding)
       if (decoded) rows.push({ ...decoded, file })
     }
     const outputs: Float32Array[] = []

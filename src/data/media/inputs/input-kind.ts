@@ -17,6 +17,8 @@ export interface ImageInput {
   readonly channels: 1 | 3
   /** Images are stretched to this size, so that masks and boxes keep their relative places. */
   readonly size: ImageResize['size']
+  /** The training images have 16 bits per channel, but use only this many. */
+  readonly usedBits?: number
   /** For a pretrained classifier: its own way to resize and crop. */
   readonly resize?: ImageResize
 }
@@ -52,6 +54,8 @@ export interface InputKind<Input extends MediaInput> {
   /** The input for a given network. Undefined if this shape is not one of `shapes`. */
   forShape(shape: readonly number[]): Input | undefined
   readonly shapes: string
+  /** Adapts the input to the range of the values in some of the files, for a network that has not learned from files yet. */
+  calibrate?(input: Input, collection: Collection): Promise<Input>
   typeOf(input: Input): { readonly dtype: 'uint8' | 'float32'; readonly shape: readonly number[] }
   /** The result throws a `DataError` with `path` if the content is damaged. */
   decoder(input: Input, fitting: Fitting): (content: Uint8Array, path: string) => Promise<Decoded>
