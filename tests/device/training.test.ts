@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { lacksPlugins } from './plugins.ts'
-import { data, nn, optim, schedule, type TrainSpec } from '../../dist/index.js'
+import { data, nn, optim, runWorkload, schedule, type TrainSpec } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run } from '../systems/small-run.ts'
 import { tempFolder } from '../temp-folder.ts'
@@ -102,6 +102,11 @@ describe.skipIf(lacksPlugins())('on the device', () => {
       expect(more).toBeGreaterThan(0)
       expect(more).toBeLessThanOrEqual(1024)
     }
+  })
+
+  it('runWorkload takes the device', async () => {
+    const { summary } = await runWorkload('mlp/waveform', { device: 'gpu', fabric: 'virtual', until: { steps: 2 } })
+    expect(summary.device).toMatchObject({ isSoftware: true })
   })
 
   it.each([

@@ -1,11 +1,19 @@
 import { SplitStore } from './split-store.ts'
 
+/** The place of a worker on its host, which decides its GPU. */
+export interface DevicePlace {
+  /** The number of the worker on its host. Worker k uses GPU k modulo their number. */
+  readonly worker: number
+  /** The numbers of all workers in its process. Without them, the process may use every GPU. */
+  readonly ofProcess?: readonly number[] | undefined
+}
+
 /** The state that a thread has as a task worker. */
 export const thisWorker = {
   /** −1 on the driver. */
   id: -1,
-  /** On MPI, its number on its host, and those of all workers in its process. */
-  place: undefined as { readonly worker: number; readonly ofProcess: readonly number[] } | undefined,
+  /** Only set on MPI. */
+  place: undefined as DevicePlace | undefined,
   store: new SplitStore(),
   /** Sends a question to the driver. Undefined on the driver. */
   ask: undefined as ((question: unknown) => Promise<unknown>) | undefined,

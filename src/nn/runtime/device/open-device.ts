@@ -3,6 +3,7 @@ import { BackendError } from '../../../base/errors.ts'
 import { koffi } from '../../../base/memory/koffi.ts'
 import { pointerOfProcess } from '../../../base/memory/once-a-process.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
+import type { DevicePlace } from '../../../data/splits/this-worker.ts'
 import { cached } from '../../cached.ts'
 import { Device } from './device.ts'
 import { findPlugin } from './find-plugin.ts'
@@ -10,13 +11,6 @@ import { options, type OptionValue, Plugin, wordsAt } from './pjrt.ts'
 
 /** The CPU plugin pretends to have this many devices. */
 const softwareDevices = 2
-
-export interface DevicePlace {
-  /** The number of the worker on its host. Worker k uses GPU k modulo their number. */
-  readonly worker: number
-  /** The numbers of all workers in its process. Without them, the process may use every GPU. */
-  readonly ofProcess?: readonly number[] | undefined
-}
 
 const plugins = new Map<string, Plugin>()
 const opened = new Map<string, readonly Device[]>()
