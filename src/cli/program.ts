@@ -39,7 +39,7 @@ import { addSystems } from './commands/systems.ts'
 import { addWorkloads } from './commands/workloads.ts'
 import type { AddCommand, CommandContext } from './terminal/context.ts'
 import { TuttiError } from '../base/errors.ts'
-import { debugText, exitCodeOf, exitCodes, failureJson, failureLine } from './terminal/failure.ts'
+import { debugText, exitCodeOf, exitCodes, failureJson, failureLine, withOwnersOfOption } from './terminal/failure.ts'
 import { watchInterrupts } from './terminal/interrupts.ts'
 import { joinParts } from './options/join-parts.ts'
 import { Output, type TextSink } from './terminal/output.ts'
@@ -119,7 +119,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
       return undefined
     } catch (thrown) {
       if (thrown instanceof CheckedCommand) return thrown
-      throw thrown
+      throw withOwnersOfOption(thrown, program)
     }
   }
   try {

@@ -78,7 +78,7 @@ describe('spoken words', () => {
   it('are learned by federated clients, and explained', slow, async () => {
     const { score } = await result('run --data @words --system fl-fedavg --set clients=2 --steps 10 --out @of-clients')
     expect(score.value).toBeGreaterThan(0.8)
-    expect((await command('explain @of-words @new/x.wav')).stdout).toContain('cad')
+    expect((await command('explain @of-words @new/x.wav')).stdout).toMatch(/cad.*mel band \d+ at 0\.\d\d s/s)
   })
 
   it('may have a class that looks like a missing value', slow, async () => {

@@ -6,7 +6,7 @@
  *   2    wrong usage or bad input, before a run has started; the line explains how to fix it
  *   130  interrupted; `tutti run --resume` resumes a run
  */
-import { CommanderError } from 'commander'
+import { type Command, CommanderError } from 'commander'
 import { withoutSecrets } from '../../base/text/address.ts'
 import { AbortError, errorFromJSON, MemoryError, TuttiError } from '../../base/errors.ts'
 
@@ -69,13 +69,25 @@ function isAbort(thrown: unknown): boolean {
   return thrown instanceof Error && thrown.name === 'AbortError'
 }
 
+/** A flag that more commands have is probably a typing error. */
+const mostOwners = 4
+
+/** If an unknown option belongs to a few other commands, adds their names to the error. */
+export function withOwnersOfOption(thrown: unknown, program: Command): unknown {
+  if (!(thrown instanceof CommanderError) || thrown.code !== 'commander.unknownOption') return thrown
+  const flag = /'(--[^'=]+)/.exec(thrown.message)?.[1]
+  const owners = program.commands.filter(({ options }) => flag && options.some(({ long }) => long === flag)).map((owner) => owner.name())
+  if (owners.length > 0 && owners.length <= mostOwners) thrown.message += ` (${flag} belongs to tutti ${owners.join(', ')})`
+  return thrown
+}
+
 /** commander's errors that only report something missing or unknown. They get a hint to use `--help`. */
 const askHelp = new Set(['missingArgument', 'missingMandatoryOptionValue', 'unknownCommand', 'unknownOption', 'excessArguments'])
 
 /** commander: `error: option '--workers <n>' argument 'x' is invalid. expected …, got 'x'` → `option --workers <n>: expected …, got 'x'`. */
 function commanderMessage(error: CommanderError): string {
   if (error.code === 'commander.help') return 'the command is missing or unknown (add --help to see the commands)'
-  const isAsked = !error.message.includes('Did you mean') && askHelp.has(error.code.replace('commander.', ''))
+  const isAsked = !/Did you mean| belongs to /.test(error.message) && askHelp.has(error.code.replace('commander.', ''))
   // The shell expands a pattern without quotes.
   const quoting = /too many arguments for '(fit|run|compare|evaluate)'/.test(error.message)
     ? "join a list with commas, quote a pattern, as in 'parts/*.csv', or "

@@ -68,10 +68,11 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
       if (signal === 'SIGINT') endNow(exitCodes.interrupted)
       return
     }
+    const hint = (effect: string): string => (signal === 'SIGINT' ? ` (Ctrl-C again: ${effect})` : '')
     if (work === undefined) {
-      output.note('stopping (Ctrl-C again: at once)')
+      output.note(`stopping${hint('at once')}`)
       endWithin(endingMs.first)
-    } else output.note(`stopping, and ${work} (Ctrl-C again: at once, without it)`)
+    } else output.note(`stopping, and ${work}${hint('at once, without it')}`)
     controller.abort(new AbortError('interrupted'))
   }
   const ignore = (): void => {

@@ -1,5 +1,6 @@
 /** Opens the model and the background of `tutti explain`, and explains the rows of a file or the whole model. */
 import { basename, extname, resolve } from 'node:path'
+import { framesPerSecond } from '../../../data/media/inputs/log-mel.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { inputType } from '../../../nn/model.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
@@ -60,7 +61,7 @@ export async function runExplain(from: string, file: string | undefined, flags: 
     background,
     options: { signal, ...spreadOf({ ...flags }), ...(flags.class !== undefined && { class: flags.class }) },
     image,
-    nameOf: image ? (name) => pixelName(Number(name.slice(1)), image) : namesInFile(background.sample),
+    nameOf: image ? (name) => cellName(Number(name.slice(1)), image, opened) : namesInFile(background.sample),
     target,
     table,
   }
@@ -74,7 +75,10 @@ function imageShape({ kind, model, answerer }: Opened): Explaining['image'] {
   return shape.length === 3 ? (shape as [number, number, number]) : undefined
 }
 
-function pixelName(at: number, [channels, height, width]: NonNullable<Explaining['image']>): string {
+/** Names a pixel, or a cell of the spectrogram of a recording. */
+function cellName(at: number, [channels, height, width]: NonNullable<Explaining['image']>, { answerer: { inputs } }: Opened): string {
+  if (inputs.kind === 'files' && inputs.media.input.kind === 'audio')
+    return `mel band ${Math.floor(at / width)} at ${((at % width) / framesPerSecond).toFixed(2)} s`
   const channel = channels > 1 ? `, channel ${Math.floor(at / (height * width))}` : ''
   return `pixel x ${at % width}, y ${Math.floor(at / width) % height}${channel}`
 }
