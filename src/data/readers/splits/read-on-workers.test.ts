@@ -110,7 +110,7 @@ async function bothWays(path: string, options: CsvOptions) {
   const alone = described(await readAlone(path, options).catch(failure))
   // This gives about five splits.
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', String(Math.floor(sourceBytes(path) / 2.5)))
-  const table = await readFile(path, options).catch(failure)
+  const table = await readFile(path, { ...options, workers: 'auto' }).catch(failure)
   const isKept = typeof table !== 'string' && lazyOf(table.features)?.recipe?.kind === 'kept'
   return { alone, isKept, inSplits: described(table) }
 }
@@ -121,6 +121,15 @@ it.each(['excel.csv', 'jsonl', 'parquet'])('merges every kind of column in %s', 
   const { alone, inSplits, isKept } = await bothWays(write(format, { ...features, y: targets['lateClass'] }), usual)
   expect(inSplits).toEqual(alone)
   expect(isKept).toBe(true)
+})
+
+it.each([
+  [2.5, false],
+  [10, true],
+])('by default, Parquet of %d times the limit is read in splits: %s', async (times, isKept) => {
+  const path = write('parquet', { y: targets['rising'] })
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', String(Math.floor(sourceBytes(path) / times)))
+  expect(lazyOf((await readFile(path)).features)?.recipe?.kind === 'kept').toBe(isKept)
 })
 
 it('equals the single reader for random tables and options', async () => {

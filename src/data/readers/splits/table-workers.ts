@@ -43,7 +43,15 @@ function sampler(spread: WorkerOptions) {
   }
 }
 
-/** A table is large if its features do not stay in memory, or if its files have twice that size. */
+/**
+ * The features of a large table have more bytes than this, or its files have twice as many. Each split of Parquet decodes its dictionaries
+ * again, so one thread reads a table of medium size faster. Workers still get it if the user chooses them, or if they drop its ids.
+ */
+function largeBytes(reader: string, spread: WorkerOptions, { dropsIds }: ReadContext): number {
+  const isFasterAlone = reader === 'parquet' && !dropsIds && Object.keys(spread).length === 0
+  return (isFasterAlone ? 4 : 1) * mostBytesInMemory()
+}
+
 function forFiles(
   { spread, sample }: { readonly spread: WorkerOptions; readonly sample: ReturnType<typeof sampler> },
   reader: string,
@@ -53,7 +61,8 @@ function forFiles(
 ): ReadingWorkers | undefined {
   const { files } = parts
   if (files.length === 1 && /\.(gz|zst|zip)$/i.test(files[0])) return undefined
-  const hasLargeFiles = totalBytes(files) > 2 * mostBytesInMemory()
+  const large = largeBytes(reader, spread, context)
+  const hasLargeFiles = totalBytes(files) > 2 * large
   const areCertain = hasLargeFiles && rows === undefined
   const areRemote = Boolean(spread.hosts?.length || spread.hostsFrom || spread.mpirunArgs?.length)
   const notes: Assumption[] = []
@@ -62,7 +71,7 @@ function forFiles(
     areRemote,
     notes,
     async read(plan) {
-      if (notes.length > 0 || !(areCertain || featureBytes(plan) > mostBytesInMemory())) return undefined
+      if (notes.length > 0 || !(areCertain || featureBytes(plan) > large)) return undefined
       const workers = await start(spread)
       const { readOnWorkers } = await import('./read-on-workers.ts')
       return await readOnWorkers({ reader, parts, plan, context, workers }, featureBytes(plan))
