@@ -121,7 +121,11 @@ export function predict() {
 
 export function start() {
   const rows = select(results.start, /^import|2 .*tiny network|from building/)
-  return [sourceOf(rows).caption, comparison(rows, { label: (row) => row.case.replace(', from building the model', '') })]
+  return [
+    sourceOf(rows).caption,
+    comparison(rows, { label: (row) => row.case.replace(', from building the model', '') }),
+    `\`npm start\` takes ${number(only(results.start, /^npm start/).ours)} s from the clone to the report.`,
+  ]
 }
 
 export function startOnHosts() {

@@ -16,6 +16,7 @@ export function summary() {
   const twoThreads = select(systems, /2 threads; .*; solo/)
   const estimators = select(classical, /1 thread/)
   const jobs = select(scaling, /: 2 threads; s;/)
+  const parquet = select(data, /^Parquet.*rows\/s; pandas$/)
   const gains = secondThreadGains()
   const worstGain = byRatio(gains)[0]
   const lines = [
@@ -76,7 +77,7 @@ export function summary() {
     [
       '[Reading files](/benchmarks/data/README.md#results), against pandas',
       `CSV: ${range(select(data, /^CSV.*rows\/s/))}`,
-      `Parquet: ${range(select(data, /^Parquet.*rows\/s; pandas$/))}`,
+      `Parquet, ${slower(parquet).length} of ${parquet.length} files: down to ${lowest(parquet)}`,
       versionsOf(data),
     ],
   ]
