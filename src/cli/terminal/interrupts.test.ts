@@ -16,7 +16,7 @@ describe('watchInterrupts', () => {
     const emitter = new EventEmitter()
     using interrupts = watchInterrupts(outputTo(lines), (code) => codes.push(code), emitter).listen('a checkpoint')
     expect(interrupts.signal.aborted).toBe(false)
-    emitter.emit('SIGINT')
+    emitter.emit('SIGINT', 'SIGINT')
     expect(interrupts.signal.aborted).toBe(true)
     expect(lines).toEqual([expect.stringMatching(/^stopping, and saving a checkpoint [^\n]*\n$/)])
     expect(codes).toEqual([])
@@ -25,6 +25,14 @@ describe('watchInterrupts', () => {
     expect(codes).toEqual([])
     emitter.emit('SIGINT', 'SIGINT')
     expect(codes).toEqual([130])
+  })
+
+  it('does not mention Ctrl-C after SIGTERM', () => {
+    const lines: string[] = []
+    const emitter = new EventEmitter()
+    using _ = watchInterrupts(outputTo(lines), () => {}, emitter).listen('a checkpoint')
+    emitter.emit('SIGTERM', 'SIGTERM')
+    expect(lines).toEqual(['stopping, and saving a checkpoint\n'])
   })
 
   it('exits if a command has nothing to save and does not stop by itself', async () => {
