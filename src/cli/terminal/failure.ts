@@ -72,12 +72,13 @@ function isAbort(thrown: unknown): boolean {
 /** A flag that more commands have is probably a typing error. */
 const mostOwners = 4
 
-/** If an unknown option belongs to a few other commands, adds their names to the error. */
+/** If an unknown option belongs to a few other commands, names them instead of a similar option. */
 export function withOwnersOfOption(thrown: unknown, program: Command): unknown {
   if (!(thrown instanceof CommanderError) || thrown.code !== 'commander.unknownOption') return thrown
   const flag = /'(--[^'=]+)/.exec(thrown.message)?.[1]
   const owners = program.commands.filter(({ options }) => flag && options.some(({ long }) => long === flag)).map((owner) => owner.name())
-  if (owners.length > 0 && owners.length <= mostOwners) thrown.message += ` (${flag} belongs to tutti ${owners.join(', ')})`
+  if (owners.length > 0 && owners.length <= mostOwners)
+    thrown.message = `unknown option '${flag}' — it belongs to tutti ${owners.join(', ')}`
   return thrown
 }
 
