@@ -38,24 +38,28 @@ const scriptFiles = [
 /** Includes the version of Node, because the code cache works only with that. */
 const distPrint = () => `${process.version} ${fingerprint(inputs())}`
 
-/** Builds if a source changed since the last complete build. @returns whether dist/ is complete. */
-export async function buildIfNeeded() {
+/**
+ * Builds if a source changed since the last complete build.
+ * @param withTypes - False leaves out the declarations, which take longer than all else, and which no command reads
+ * @returns whether dist/ is complete
+ */
+export async function buildIfNeeded({ withTypes = true } = {}) {
   const print = distPrint()
-  if (isFresh('dist', print) && existsSync(at('dist/cli/main.js')) && existsSync(at('dist/base/kernels/kernels.wasm')))
-    return buildPackages()
+  const hasCode = isFresh('dist', print) && existsSync(at('dist/cli/main.js')) && existsSync(at('dist/base/kernels/kernels.wasm'))
+  if (hasCode) return (await buildPackages()) && (!withTypes || buildTypes(print))
   process.stderr.write('building dist …\n')
-  return build(print)
+  return build(print, withTypes)
 }
 
 /** Builds, reusing what is up to date. Type errors are printed and make the result false, but do not stop the rest. */
-export async function build(print = distPrint()) {
+async function build(print = distPrint(), withTypes = true) {
   // Version 0.3 built its kernels into this folder.
   rmSync(at('src/kernels/kernels.wasm'), { force: true })
   removeEmptyFolders(at('src/kernels'))
   if (!(await buildPackages())) return false
   writeKernelTypes()
   // These steps run in child processes while this process bundles.
-  const steps = Promise.all([buildKernels(), buildTypes(), buildReport()])
+  const steps = Promise.all([buildKernels(), !withTypes || buildTypes(print), buildReport()])
   const bundled = await bundle(at('dist'))
   const commonJs = bundled && (await bundleCommonJs(at('dist')))
   const built = (await steps).every(Boolean)
@@ -100,11 +104,14 @@ async function buildKernels() {
   return built
 }
 
-function buildTypes() {
+async function buildTypes(print) {
   const memory = at('.build/dist.tsbuildinfo')
   // The compiler skips what it believes to have written: without dist/ its memory is wrong.
   if (!existsSync(at('dist/index.d.ts'))) rmSync(memory, { force: true })
-  return succeeds([commandOf('typescript', 'tsc'), '-p', 'tsconfig.build.json', '--incremental', '--tsBuildInfoFile', memory])
+  else if (isFresh('types', print)) return true
+  const built = await succeeds([commandOf('typescript', 'tsc'), '-p', 'tsconfig.build.json', '--incremental', '--tsBuildInfoFile', memory])
+  if (built) writeStamp('types', print)
+  return built
 }
 
 function buildReport() {

@@ -10,9 +10,10 @@ import { installHostImages, installTestPrograms } from './test-programs.mjs'
  * Makes the clone ready to run.
  * @param needs - The uses whose missing system packages it installs: `run`, `test` and `slow test` (default: none)
  * @param again - Offer system packages although an earlier attempt failed or was declined
+ * @param withTypes - Whether dist/ also needs its declarations
  * @returns `ready`: packages are installed; `built`: dist/ is complete as well
  */
-export async function setUp({ needs = [], again = false } = {}) {
+export async function setUp({ needs = [], again = false, withTypes = true } = {}) {
   const [major, minor] = process.versions.node.split('.').map(Number)
   if (major < 20 || (major === 20 && minor < 19)) {
     process.stderr.write(`set-up: Node ${process.versions.node} is too old — expected 20.19 or newer (https://nodejs.org)\n`)
@@ -21,7 +22,7 @@ export async function setUp({ needs = [], again = false } = {}) {
   const chosen = await chooseSystemPackages(needs, again)
   // The build needs no system packages, so it does not wait for them.
   const [state] = await Promise.all([
-    installAndBuild(),
+    installAndBuild(withTypes),
     // In containers, a hook of `apt-get update` deletes the downloads of another apt-get, so the images wait.
     installSystemPackages(chosen).then(() => needs.includes('slow test') && installHostImages()),
     needs.includes('slow test') && installTestPrograms(),
@@ -29,14 +30,14 @@ export async function setUp({ needs = [], again = false } = {}) {
   return state
 }
 
-async function installAndBuild() {
+async function installAndBuild(withTypes) {
   if (!nodeModulesAreComplete()) {
     const installing = installNodeModules()
     const [ready, hasOnnxruntime] = await Promise.all([installing, reinstallOnnxruntime(installing)])
     if (!ready || !hasOnnxruntime) return { ready, built: false }
   }
   const { buildIfNeeded } = await import('./build.mjs')
-  return { ready: true, built: await buildIfNeeded() }
+  return { ready: true, built: await buildIfNeeded({ withTypes }) }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -5,6 +5,6 @@ import { at } from './project.mjs'
 import { runCli } from './tutti.mjs'
 import { setUp } from './setup.mjs'
 
-const { ready, built } = await setUp({ needs: ['run'] })
+const { ready, built } = await setUp({ needs: ['run'], withTypes: false })
 if (ready && built && process.argv.length === 2) await provideMnist()
 process.exitCode = ready && built ? await runCli(at('dist/cli/main.js'), ['compare', ...process.argv.slice(2)]) : 1

@@ -24,6 +24,6 @@ export function runCli(main, args) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const { ready, built } = await setUp()
+  const { ready, built } = await setUp({ withTypes: false })
   process.exitCode = ready && built ? await runCli(at('dist/cli/main.js'), process.argv.slice(2)) : 1
 }
