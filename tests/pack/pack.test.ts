@@ -14,7 +14,7 @@ import { type Ended, run } from './run.ts'
 import { columns, patients, writeTable } from '../sites/patients.ts'
 import { skipsWithout } from '../skips-without.ts'
 import { slow } from '../slow.ts'
-import { bare, hasSshHosts, SshHosts } from '../ssh/ssh-hosts.ts'
+import { bare, hasSshHosts, nodeMount, SshHosts } from '../ssh/ssh-hosts.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -219,7 +219,7 @@ describe.concurrent('a new project with the tarball installed', () => {
 }, 300_000)
 
 it.skipIf(skipsWithout('test hosts', hasSshHosts))('the installed package fits a table on a host that has only sshd', async () => {
-  const mounts = { '/srv/my project': project, '/usr/local/bin/node': process.execPath, '/srv/examples': join(root, 'examples') }
+  const mounts = { '/srv/my project': project, ...nodeMount, '/srv/examples': join(root, 'examples') }
   await using hosts = await SshHosts.start({ a: { kind: 'mpi', mounts }, b: bare }, { freshKit: true })
   const fit = 'fit /srv/examples/customers.csv --target stays --estimator logistic-regression --no-refit --out /shared/run'
   const { code, stderr } = await hosts.run(

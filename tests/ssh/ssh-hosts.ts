@@ -56,8 +56,13 @@ const images = inClone('.build/host-images')
 
 export const hasSshHosts = process.getuid?.() === 0 && existsSync(images)
 
+/** Gives a host the Node of this process. The whole installation is mounted, because that of conda needs the libraries in it. */
+export const nodeMount = { '/opt/node': join(process.execPath, '../..') }
+
+const linkNode = '[ ! -d /opt/node ] || ln -s /opt/node/bin/node /usr/local/bin'
+
 const tuttiMounts = {
-  '/usr/local/bin/node': process.execPath,
+  ...nodeMount,
   ...Object.fromEntries(['package.json', 'dist', 'node_modules', 'LICENSE', 'NOTICE'].map((name) => [`/opt/tutti/${name}`, inClone(name)])),
 }
 
@@ -219,6 +224,7 @@ export class SshHosts implements AsyncDisposable {
     const commands = [
       `echo ${shellWord(names.join('\n'))} >/etc/hosts`,
       `echo ${shellWord(sshdConfig)} >/etc/ssh/sshd_config`,
+      linkNode,
       ...(this.#specs[host]!.tutti ? [installTutti] : []),
       'umask 077',
       `echo ${key('host-key')} >/etc/ssh/host-key`,
