@@ -130,12 +130,16 @@ export async function viewedImage(content: Uint8Array, file: string): Promise<Im
   return sharp(await brightened.toBuffer())
 }
 
-/** The pixels of a mask: one grey level of 8 or 16 bits, or three bytes of a colour. Transparent pixels are black. */
+/**
+ * The pixels of a mask: one grey level of 8 or 16 bits, or three bytes of a colour. Transparent pixels are black. If the objects are black
+ * too, the opacity is the grey level.
+ */
 export async function labelPixels(content: Uint8Array, file: string) {
   const sharp = await loadSharp()
+  const upright = { ...decoding, autoOrient: true }
   try {
-    const image = sharp(content, { ...decoding, autoOrient: true })
-    const { space, format } = await image.metadata()
+    const image = sharp(content, upright)
+    const { space, format, hasAlpha } = await image.metadata()
     const isDeep = space === 'grey16'
     const { data, info } = await image
       .flatten({ background: 'black' })
@@ -143,11 +147,16 @@ export async function labelPixels(content: Uint8Array, file: string) {
       .raw({ depth: isDeep ? 'ushort' : 'uchar' })
       .toBuffer({ resolveWithObject: true })
     const { width, height, channels } = info
+    const opacity =
+      hasAlpha && isUniform(data) && (await sharp(content, upright).extractChannel('alpha').toColourspace('b-w').raw().toBuffer())
+    if (opacity && !isUniform(opacity)) return { data: opacity, width, height, channels: 1, isLossy: false }
     return { data: isDeep ? new Uint16Array(new Uint8Array(data).buffer) : data, width, height, channels, isLossy: format === 'jpeg' }
   } catch (error) {
     throw unreadable(file, error)
   }
 }
+
+const isUniform = (bytes: Uint8Array): boolean => bytes.every((byte) => byte === bytes[0])
 
 /** sharp gets the bytes instead of the name, because it would remember an earlier file of that name. */
 async function bytesOf(path: string): Promise<Uint8Array> {

@@ -103,12 +103,7 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
   if (values.length < 2 || values.length > mostClasses) {
     const expected = `areas of 2 to ${mostClasses} grey levels or colours`
     throw new DataError(
-      faultText(
-        `masks: ${collection.name} has no usable classes`,
-        expected,
-        values.length,
-        'save PNG files with one value per class; transparent pixels count as black',
-      ),
+      faultText(`masks: ${collection.name} has no usable classes`, expected, values.length, 'save PNG files with one value per class'),
     )
   }
   const classes = values.map(valueName)

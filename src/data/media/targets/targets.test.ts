@@ -32,6 +32,7 @@ describe('masks', () => {
     ['colours', coloured().png(), '0,#008000,#800000'],
     ['a palette', coloured().png({ palette: true }), '0,#008000,#800000'],
     ['a transparent background', drawn([9, 9, 9, 0], [1, 1, 1, 255], [2, 2, 2, 255]).png(), '0,1,2'],
+    ['black objects', drawn([0, 0, 0, 0], [0, 0, 0, 128], [0, 0, 0, 255]).png(), '0,128,255'],
     [
       '16 bits',
       sharp(Uint16Array.from(layout), { raw: { ...extent, channels: 1 } })
