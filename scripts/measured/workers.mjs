@@ -77,12 +77,11 @@ export function autoOnHosts() {
 }
 
 export function mpiLosses() {
-  const [queued, exchanging, waiting] = [/without a core/, /exchanging/, /waiting/].map((pattern) => {
-    const shares = select(results.scalingOnMpi, pattern).map((row) => row.ours / 100)
+  const [queued, exchanging, waiting] = [/without a core on MPI/, /exchanging on MPI/, /waiting on MPI/].map((pattern) => {
+    const shares = select(results.scaling, pattern).map((row) => row.ours / 100)
     return `${percent(shares.reduce((sum, share) => sum + share) / shares.length)} (at most ${percent(Math.max(...shares))})`
   })
   return [
-    sourceOf(results.scalingOnMpi).caption,
     `Over the same jobs, an MPI worker has no core for ${queued} of the time, exchanges for ${exchanging}, and waits for ${waiting}. The first share overlaps the others.`,
   ]
 }
