@@ -20,14 +20,17 @@ function figure(name, description) {
   return parts.map((part) => `![${description}](suite-${part.name}.svg)`).join('\n\n')
 }
 
-function familyTable({ columns, rows, ...rest }) {
+function titledTable({ columns, rows, ...rest }) {
   const shown = (cells) => cells.filter((_, column) => !leftOut.includes(columns[column].title))
   const text = tableMarkdown({ ...rest, columns: shown(columns), rows: rows.map(shown) }, conditionsOf(rest.runs, source))
   return `### ${rest.title}\n\n${text.trim()}`
 }
 
+const tableNamed = (name) => titledTable(sections.flatMap(({ tables }) => tables).find((each) => each.name === name))
+
 function homeGround({ title, sentences, tables: [gains] }) {
-  return [`## ${title}`, ...sentences.map(markdownText), tableMarkdown(gains, conditionsOf(gains.runs, source)).trim()]
+  const flaw = 'Some rows of agents decide nothing, because [their situation has a flaw](suite-notes.md#home-ground).'
+  return [`## ${title}`, ...sentences.map(markdownText), flaw, tableMarkdown(gains, conditionsOf(gains.runs, source)).trim()]
 }
 
 const everySystem = sections.find(({ name }) => name === 'systems')
@@ -42,6 +45,8 @@ const page = [
     ['Statement', 'Result'],
     answers.map((answer) => [`**${answer.statement}**`, verdict(answer)]),
   ),
+  '## Slow networks and many workers',
+  tableNamed('network-100-mbit-s'),
   figure('network-100-mbit-s', 'The accuracy of several systems over time, on a slow network'),
   figure('scaling-replicas', 'The throughput of ResNet-20 with up to 1,024 workers'),
   '[Reading the results](suite-notes.md) explains the surprising ones. This command writes the full report, with more columns, and the method, tables and figures of each experiment:',
@@ -53,6 +58,6 @@ const page = [
   ...sections.filter(({ name }) => name === 'home').flatMap(homeGround),
   `## ${everySystem.title}`,
   ...everySystem.sentences.map(markdownText),
-  ...everySystem.tables.map(familyTable),
+  ...everySystem.tables.map(titledTable),
 ]
 writeOrCheck('docs/suite.md', `${page.filter(Boolean).join('\n\n')}\n`)

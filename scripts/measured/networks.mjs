@@ -115,8 +115,7 @@ export function accuracy() {
 }
 
 export function predict() {
-  const rows = select(results.predict, /^(forest|logistic regression,|network (14|784))/)
-  return [sourceOf(rows).caption, comparison(rows)]
+  return [sourceOf(results.predict).caption, comparison(results.predict)]
 }
 
 export function start() {

@@ -5,7 +5,7 @@ import { byRatio, faster, only, results, secondThreadGains, select, slower, titl
 const ratioOf = (rows, pattern) => factor(only(rows, pattern).ratio)
 const lowest = (rows) => factor(byRatio(rows)[0].ratio)
 const highest = (rows) => factor(byRatio(rows).at(-1).ratio)
-const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).length}: down to ${lowest(rows)}`)
+const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).length} of ${rows.length}: down to ${lowest(rows)}`)
 const versionsOf = (rows) => [...new Set(rows.map(({ report }) => report.versions.tutti))].sort().join(', ')
 
 /** Ten lines, each with a task, the cases in which tutti is faster and slower, and the versions that were measured. */
@@ -35,7 +35,7 @@ export function summary() {
     [
       '[Two workers](/benchmarks/scaling/README.md#results), against one',
       `${jobs.length} jobs on threads: up to ${highest(jobs)}, geometric mean ${factor(only(scaling, /^geometric.*threads;/).ours)}`,
-      `${slower(jobs).length} of these jobs; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
+      `of these jobs, ${losses(jobs)}; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
       versionsOf([...scaling, ...systems, ...busy]),
     ],
     [

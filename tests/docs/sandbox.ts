@@ -23,7 +23,7 @@ export async function enterSandbox(name: string): Promise<string> {
   copyFileSync('customers.csv', 'new-customers.csv')
   writeTables()
   writeRankingsAndGraphs()
-  writeFileSync('reviews.csv', reviewsCsv(60))
+  for (const path of ['reviews.csv', 'examples/reviews.csv']) writeFileSync(path, reviewsCsv(60))
   writeEncoder('encoder')
   for (const name of ['gpt2', 'llama', 'timm-resnet', 'dinov2'])
     cpSync(join(root, 'tests/golden/pretrained', name), name, { recursive: true })

@@ -1,5 +1,5 @@
 /** Eight simulated workers: on a fast link, on a slow one, and with a slow worker. */
-import { formatFactor, formatPercent, joinWords } from '../../../base/text/format.ts'
+import { formatFactor, formatPercent } from '../../../base/text/format.ts'
 import { raceTable, scoreFigures } from '../../compare/answers/first-to-target.ts'
 import { bySpeed, race, type Standing, successOf, timeOf, timeText, wholeRuns } from '../../compare/answers/standing.ts'
 import { nameOf } from '../../publish/section.ts'
@@ -47,9 +47,9 @@ export const network: Experiment = {
     const tested = results.version === 1 ? ['topk', 'natc'] : compressing
     const compressed = tested.map((system) => find(results, slow, system)).toSorted(bySpeed)
     const helps = compressed.map((each) => results.isFaster(each, onSlow))
-    const times = joinWords(
-      compressed.map((each) => `${each.cell.system} ${successOf(each) > 0.5 ? `needs ${secondsText(each)}` : 'misses the target'}`),
-    )
+    const reaching = compressed.filter((each) => successOf(each) > 0.5)
+    const fastest = reaching.slice(0, 1).map((each) => `, and ${each.cell.system} needs ${secondsText(each)}`)
+    const times = `${reaching.length} of ${compressed.length} systems reach it${fastest.join('')}`
     const sentence = `bsp reaches 97 % in ${secondsText(onFast)} at 1 Gbit/s and in ${secondsText(onSlow)} at 100 Mbit/s; with compression there, ${times}${aloneText(results)}`
     return { truths: [results.isFaster(onFast, onSlow), some(helps)], sentence }
   },

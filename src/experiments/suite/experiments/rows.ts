@@ -89,11 +89,11 @@ export const rows: Experiment = {
     const large = all('four hosts at 1 Gbit/s', 'one host')
     const wins = large.map(({ pairs }) => results.isFaster(...needed(pairs.at(-1))))
     const sizes = joinWords(
-      jobs.flatMap(({ workload }, at) => (isPartlyTimed(results, workload) ? [] : `${rangeText(large[at]!)} for ${workload}`)),
+      jobs.flatMap(({ workload }, at) => (isPartlyTimed(results, workload) ? [] : `${workload} gains ${rangeText(large[at]!)}`)),
     )
     const numUndecided = small.filter((truth) => truth === undefined).length
     const undecided = numUndecided > 0 ? ` (${numUndecided} undecided)` : ''
-    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads${undecided}. Four hosts at 1 Gbit/s are faster than one host ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
+    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads${undecided}. Whether four hosts at 1 Gbit/s beat one depends on the rows: ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
     return { truths: [unanimous(small), unanimous(wins)], sentence }
   },
 }
