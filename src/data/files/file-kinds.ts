@@ -31,6 +31,7 @@ const kinds: readonly (readonly [magic: string, name: string, mend: string])[] =
   ['ARROW1', 'an Arrow file', 'read it with data.readFile'],
   ['\x89PNG', 'a PNG image', 'name a table'],
   ['\xFF\xD8\xFF', 'a JPEG image', 'name a table'],
+  ['RIFF', 'a recording, an image or a clip', 'name a table'],
 ]
 
 /** @throws {DataError} if the first bytes of a file are not text; the message names the format */
@@ -47,9 +48,17 @@ export function requireText(area: string, path: string, head: Uint8Array): void 
 
 /** Finds the binary format that starts with these bytes. */
 function knownKind(head: Uint8Array): (typeof kinds)[number] | undefined {
-  const start = Buffer.from(head.subarray(0, 32)).toString('latin1')
-  return kinds.find(([magic]) => start.startsWith(magic))
+  return kinds.find(([magic]) => hasMagic(head, magic))
 }
+
+/** Whether a file starts with the mark of a format. A word such as `ORC` may also begin a header, so it counts only before binary content. */
+export function hasMagic(head: Uint8Array, magic: string): boolean {
+  if (Buffer.from(head.subarray(0, magic.length)).toString('latin1') !== magic) return false
+  return !/^\w+$/.test(magic) || head.subarray(0, 1024).some(isControlByte)
+}
+
+/** Text has no bytes below the space, except those from the tab to the carriage return. */
+const isControlByte = (byte: number): boolean => byte < 9 || (byte > 13 && byte < 32)
 
 /** @throws {DataError} if the file has a known binary format; the message names it and says how to convert it */
 export function refuseKnownKind(path: string, head: Uint8Array): void {

@@ -2,6 +2,7 @@
  * Checks the lists in the metadata of Arrow before flechette decodes it. It trusts their lengths, so one changed byte could fill the heap.
  * @see Apache Arrow, format/File.fbs, Message.fbs and Schema.fbs
  */
+import { hasMagic } from '../files/file-kinds.ts'
 
 const typeIds = { union: 14, duration: 18 } as const
 
@@ -104,7 +105,7 @@ export class Metadata {
 }
 
 /** Whether the bytes start like an Arrow file, as opposed to a stream. */
-export const isArrowFile = (head: Uint8Array): boolean => Buffer.from(head.subarray(0, 6)).toString('latin1') === 'ARROW1'
+export const isArrowFile = (head: Uint8Array): boolean => hasMagic(head, 'ARROW1')
 
 /** Returns the bytes of an Arrow file or stream. @throws {RangeError} if its metadata is damaged */
 export function checkedArrow<Bytes extends Uint8Array>(bytes: Bytes): Bytes {

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { hasMagic } from '../files/file-kinds.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { TuttiError, messageOf } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
@@ -20,7 +21,7 @@ export const parquet: Reader<TableOptions> = {
   title: 'Apache Parquet',
   extensions: ['.parquet', '.pq'],
   options: tableOptions,
-  detect: (head) => Buffer.from(head.subarray(0, 4)).toString('latin1') === 'PAR1',
+  detect: (head) => hasMagic(head, 'PAR1'),
   joinsParts: true,
   read: readParquet,
 }

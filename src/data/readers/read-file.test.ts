@@ -26,6 +26,14 @@ describe('readFile', () => {
     other: [idx, 'idx'],
   } as const
 
+  it.each(['ORCID', 'FEA1', 'PAR1', 'RDX_mg', 'RIFFLE', 'ARROW1'])(
+    'does not mistake the first column %s for another format',
+    async (name) => {
+      const rows = await readFile(await put('marked.csv', `${name},b,y\n1,2,0\n3,4,1\n`))
+      expect(rows.featureNames).toEqual([name, 'b'])
+    },
+  )
+
   it.each(Object.entries(files))('finds the reader of %s by name or content, with and without gzip', async (name, [content, reader]) => {
     for (const path of [await put(name, content), await put(`${name}.gz`, gzipSync(content))]) {
       const dataset = await readFile(path)
