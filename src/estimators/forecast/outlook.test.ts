@@ -85,6 +85,21 @@ describe('wild values', () => {
     expect(wildNotes([shop(800, (day) => (chance(day) < share ? Math.ceil(9 * chance(day, 2)) : 0))], frame)).toEqual([])
   })
 
+  it('are neither frequent promotions nor the usual days between them', () => {
+    for (const seed of upTo(10)) {
+      const sales: Sales = (day) => usual(day) * (chance(day, seed) < 0.2 ? 1.5 : 1)
+      expect(wildOf(shop(400, noisy(sales, seed)), frame), `seed ${seed}`).toEqual(new Set())
+      const withFault = shop(400, (day) => (day === 200 ? 900 : noisy(sales, seed)(day)))
+      expect(wildOf(withFault, frame), `seed ${seed}`).toEqual(new Set([200]))
+    }
+  })
+
+  it('are not the top of a hill', () => {
+    const hill = [20, 32, 20]
+    const sales: Sales = (day) => noisy(usual, 2)(day) + (hill[day - 100] ?? 0)
+    expect(wildOf(shop(200, sales), frame)).toEqual(new Set())
+  })
+
   it('do not move the level from which a regressor starts', async () => {
     const past = pastUntil(
       shop(70, (day) => (day === 69 ? 9999 : usual(day))),

@@ -16,14 +16,36 @@ export function wildValues(given: Float64Array, seasons: readonly number[]): num
   for (const at of wild) values[at] = Number.NaN
   const [period = 1, longer] = seasons
   const scores = new Map(suspects(values, period).map((at) => [at, scoreOf(values, at, period)]))
+  const far = new Set<number>()
   for (const [at, score] of scores) {
     if (!(Math.abs(score) > leastScore)) continue
     const isAlike = (other: number): boolean => (scores.get(other) ?? 0) / score > 1 / 3
     // Values in a row count once.
     const isRare = [...scores.keys()].filter((other) => isAlike(other) && !isAlike(other - 1)).length <= few
-    if (isRare && !(longer && returnsAfter(values, at, period, longer))) wild.push(at)
+    if (isRare && !(longer && returnsAfter(values, at, period, longer))) far.add(at)
   }
-  return wild.sort((a, b) => a - b)
+  const isOrdinary = (at: number): boolean => hasManyAlike(values, at, period, far) || topsHill(values, at, period, far)
+  return [...wild, ...[...far].filter((at) => !isOrdinary(at))].sort((a, b) => a - b)
+}
+
+/**
+ * Whether more than a twentieth of the nearest values surprise at least half as much, in either direction. The scores miss that, because
+ * frequent promotions raise the estimate of the noise in most places, but not in all.
+ */
+function hasManyAlike(values: Float64Array, at: number, period: number, far: ReadonlySet<number>): boolean {
+  const sizeAt = (index: number): number => (far.has(index) ? 0 : Math.abs(surpriseOf(values, index, period)))
+  const sizes = sidesOf(values, at, 1, 3 * reach, sizeAt).flat()
+  const least = Math.abs(surpriseOf(values, at, period)) / 2
+  return sizes.filter((size) => size > least).length > Math.max(3, sizes.length / 20)
+}
+
+/** Whether the values on both sides share most of the surprise, as in a busy afternoon. */
+function topsHill(values: Float64Array, at: number, period: number, far: ReadonlySet<number>): boolean {
+  return [-1, 1].every((step) => {
+    let next = at + step
+    while (far.has(next)) next += step
+    return surpriseOf(values, next, period) / surpriseOf(values, at, period) > 1 / 2
+  })
 }
 
 /** Values of another order of magnitude are wild even in a long run, unless the series ends at their level, or they return in most seasons. */
