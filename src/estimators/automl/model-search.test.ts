@@ -51,6 +51,19 @@ it.each([
   expect(skipped.map(({ reason }) => reason)).toEqual(id === 'ridge' ? ['its final fits are too slow for the time limit'] : [])
 })
 
+it('says of no estimator that others scored better, if the search ends before it can show its lead', () => {
+  const reasons = upTo(40).flatMap((numTrials) => {
+    // The first five folds decide which estimators get the others.
+    const { searcher } = start(1, 0, { folds: upTo(4).flatMap(() => folds), large: undefined })
+    for (let count = 0, trial = searcher.next(0); trial && count <= numTrials; count++, trial = searcher.next(0)) {
+      const predictions = Float64Array.from(folds[trial.fold % 2][1], (row) => trials[trial.model.kind].quality * targets[row])
+      searcher.done(trial, { scores: [], predictions, fitSeconds: 0.1, scoreSeconds: 0 })
+    }
+    return searcher.outcome().skipped.flatMap(({ name, reason }) => (name === 'random-forest' ? [reason] : []))
+  })
+  expect(new Set(reasons)).toEqual(new Set(['the search ended before its turn', 'stopped early, because the search ended']))
+})
+
 it('gives idle workers no other estimator without a deadline, unless the first one fails', () => {
   const { searcher } = start(15, 5)
   const asked = upTo(5).map(() => searcher.next(0))

@@ -63,6 +63,9 @@ const entryShare = 0.3
 const entriesPerOption = 8
 const suggestionStream = 7000
 const unaffordable = 'its final fits are too slow for the time limit'
+
+const leastScreenLoss = (entries: readonly Entry[]): number =>
+  entries.reduce((least, { screenLoss = least }) => Math.min(least, screenLoss), Number.POSITIVE_INFINITY)
 /** The last trials end a little late, so a model stays if its final fits exceed the limit by at most this fraction of it. */
 const grace = 0.05
 /** If even the first model was too slow, further trials rarely help. They leave this many times the forecast, in case it is too low. */
@@ -147,7 +150,7 @@ export class ModelSearch implements Searcher {
     // Without a time limit, trials are counted instead of timed, so that the search is repeatable.
     if (branch) branch.spent += this.#setup.seconds === undefined ? 1 : seconds
     if (timed !== undefined) this.#timed(branch!, result.isLate ? Number.POSITIVE_INFINITY : seconds)
-    else if (result.isLate) entry.problem = 'too slow for the time limit'
+    else if (result.isLate) entry.problem = 'its trial did not end within the time limit'
     else if (!result.predictions?.every(Number.isFinite)) entry.problem = 'its predictions are not finite'
     else {
       entry.results[fold] = result
@@ -168,7 +171,9 @@ export class ModelSearch implements Searcher {
     const problems = this.#branches.flatMap(({ id, entries, problem }) => {
       if (entries.some(isComplete)) return []
       if (entries[0]?.problem === unaffordable) return [{ name: id, reason: unaffordable }]
-      const stopped = entries.some(({ screenLoss }) => screenLoss !== undefined) ? 'stopped early, because others scored better' : undefined
+      const loss = leastScreenLoss(entries)
+      const why = loss > leastScreenLoss(this.#complete) ? 'others scored better' : 'the search ended'
+      const stopped = Number.isFinite(loss) ? `stopped early, because ${why}` : undefined
       const promoted = entries.find(({ wanted }) => wanted === this.#setup.folds.length)
       return [{ name: id, reason: problem ?? promoted?.problem ?? stopped ?? entries[0]?.problem ?? 'the search ended before its turn' }]
     })
