@@ -15,7 +15,7 @@ import { enterSandbox } from './sandbox.ts'
 /** Commands that this test does not run, and why. */
 const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^(\w+=\S+ )?npm |^cd |^#!|^#SBATCH/, 'npm scripts run these tests, and the first comparison of a user'],
-  [/^npx tsx /, 'tests/examples runs them'],
+  [/^tutti exec examples\//, 'tests/examples runs them'],
   [/^(mpirun|srun) /, 'tests/contracts/resident.test.ts runs scripts under mpirun'],
   [/^tutti exec /, 'the same'],
   [/^tutti submit (?!--print )/, 'needs Slurm; tests/ssh/slurm.test.ts runs such commands'],

@@ -45,12 +45,12 @@ const program = createProgram({ output: { stdout: sink, stderr: sink, json: fals
 
 function faultsOf(line: string): string[] {
   const own = /^(?:(?:mpirun|srun) .*?)?(?:npm run -s tutti -- |npx tutti |tutti )(.*)$/.exec(line)?.[1]
+  const file = /^(?:tutti exec|node) ((?:examples|scripts)\/\S+)/.exec(line)?.[1]
+  if (file !== undefined && !existsSync(join(root, file))) return [`${line}: no such file`]
   if (own !== undefined) return commandFaults(own, line)
   const script = /^npm (?:run (?:-s )?([\w-]+)|(start|test))/.exec(line)
   const name = script?.[1] ?? script?.[2]
-  if (name !== undefined && scripts[name] === undefined) return [`${line}: no such script`]
-  const file = /^(?:npx tsx|node) ((?:examples|scripts)\/\S+)/.exec(line)?.[1]
-  return file !== undefined && !existsSync(join(root, file)) ? [`${line}: no such file`] : []
+  return name !== undefined && scripts[name] === undefined ? [`${line}: no such script`] : []
 }
 
 function commandFaults(text: string, line: string): string[] {
