@@ -37,6 +37,8 @@ describe('the command line', () => {
     [['exec'], "missing required argument 'script'"],
     [['exec', 'no-such-script.ts'], 'module: no such file — expected a .ts or .js file, got no-such-script.ts'],
     [['systems', 'nothing-like-it'], "unknown system 'nothing-like-it'"],
+    [['systems', 'DDP'], "unknown system 'DDP' — did you mean bsp?"],
+    [['fit', 'examples/customers.csv', '--target=stays', '--estimator=ada-boost', '--set=parallel=rows'], 'or use --system-set'],
     [['systems', 'PPO'], "unknown system 'PPO' — did you mean rl-ppo?"],
     [['data', 'show', 'mnits'], "unknown dataset 'mnits' — did you mean mnist?"],
     [['export', 'x.onnx'], "required option '-o, --output <file>' not specified"],

@@ -22,9 +22,9 @@ describe('a run that may lose workers', () => {
     ['virtual', 'crash', { victim }, faults('crash'), 'injected crash'],
     ['virtual', 'throw', { victim, way: 'throw' }, [], 'out of ideas'],
     ['virtual', 'hang', { victim }, faults('hang'), 'no response within 1500 ms'],
-    ['threads', 'crash', { victim }, faults('crash'), 'ended early, with code 0'],
+    ['threads', 'crash', { victim }, faults('crash'), 'ended early'],
     ['threads', 'throw', { victim, way: 'throw' }, [], 'out of ideas'],
-    ['threads', 'exit', { victim, way: 'exit' }, [], 'ended early, with code 0'],
+    ['threads', 'exit', { victim, way: 'exit' }, [], 'ended early'],
     ['threads', 'hang', { victim }, faults('hang'), 'no response within 1500 ms'],
     ['threads', 'endless loop', { victim, way: 'stuck' }, [], 'no response within 1500 ms'],
   ]

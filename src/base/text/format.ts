@@ -124,8 +124,8 @@ export function formatDeviation(name: string, deviation: number): string {
 
 const ownTitles = new Map([
   ['meanIou', 'mean IoU'],
-  ['meanAp50', 'mean AP at IoU 0.5'],
-  ['meanAp', 'mean AP at IoU 0.5 to 0.95'],
+  ['meanAp50', 'mean AP (IoU 0.5)'],
+  ['meanAp', 'mean AP (IoU 0.5 to 0.95)'],
 ])
 
 /** `relativeError` → `relative error`. */

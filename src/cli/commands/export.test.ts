@@ -61,8 +61,11 @@ describe('tutti export', () => {
   it('rejects a run without a model, an invalid file, an invalid folder, its own source, and --names for .onnx', async () => {
     await mkdir(join(home, 'unfinished'))
     await writeFile(join(home, 'foreign.onnx'), 'no model')
+    await mkdir(join(home, 'runs/first'), { recursive: true })
+    await writeFile(join(home, 'runs/first/summary.json'), '{}')
     const target = join(home, 'x.onnx')
     for (const [from, to, line] of [
+      [join(home, 'runs'), target, `name one of the runs in it, such as ${join(home, 'runs/first')}`],
       [join(home, 'unfinished'), target, 'holds no model.onnx'],
       [join(home, 'foreign.onnx'), target, 'expected a complete ONNX model'],
       [join(home, 'run'), join(home, 'foreign.onnx', 'x.onnx'), 'cannot write'],

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { requireFreeRunFolder, settingsFile } from './record-folder.ts'
+import { lacking, requireFreeRunFolder, settingsFile } from './record-folder.ts'
 
 it('requireFreeRunFolder suggests --resume only for an unfinished run with settings and a checkpoint', () => {
   const dir = mkdtempSync(join(tmpdir(), 'tutti-record-'))
@@ -16,4 +16,5 @@ it('requireFreeRunFolder suggests --resume only for an unfinished run with setti
   mkdirSync(join(dir, 'checkpoint'))
   writeFileSync(join(dir, 'checkpoint', 'latest.json'), '{}')
   expect(() => requireFreeRunFolder(dir)).toThrow(/\(resume it with tutti run --resume /)
+  expect(lacking(dir, 'fit.json')).toBe('no fit.json there (use tutti run --resume)')
 })

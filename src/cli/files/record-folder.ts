@@ -85,8 +85,14 @@ export function forgetUnbegunRun(dir: string): void {
 
 /** The error for a folder whose `file` with the settings cannot be read. @param expected - What the folder should belong to */
 export function notResumable(dir: string, file: string, expected: string): CheckpointError {
-  const got = existsSync(join(dir, file)) ? `a damaged ${file}` : existsSync(dir) ? `no ${file} there` : 'no such folder'
+  const got = existsSync(join(dir, file)) ? `a damaged ${file}` : existsSync(dir) ? lacking(dir, file) : 'no such folder'
   return new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of ${expected}, got ${got}`, { dir })
+}
+
+/** Says that a folder lacks a file, and which command resumes it instead. */
+export function lacking(dir: string, file: string): string {
+  const command = existsSync(join(dir, 'results.json')) ? 'compare' : commandThatResumes(dir, readSummary(dir)?.status === 'done')
+  return `no ${file} there${command ? ` (use tutti ${command} --resume)` : ''}`
 }
 
 /** Settings as the content of their file, without the logins in their addresses. */

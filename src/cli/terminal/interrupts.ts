@@ -72,7 +72,7 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
     if (work === undefined) {
       output.note(`stopping${hint('at once')}`)
       endWithin(endingMs.first)
-    } else output.note(`stopping, and ${work}${hint('at once, without it')}`)
+    } else output.note(`stopping, and ${work}${hint('stop at once')}`)
     controller.abort(new AbortError('interrupted'))
   }
   const ignore = (): void => {

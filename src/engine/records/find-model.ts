@@ -54,14 +54,17 @@ function adviceFor(dir: string): string {
   if (has('command.json')) return `resume an unfinished run with tutti run --resume ${dir}`
   if (has('checkpoint')) return `this run did not finish; start it again with the option resume: '${dir}'`
   if (has('config.json')) return 'this run did not finish; run it again'
-  return `${isEmpty(dir) ? 'it is empty' : 'it holds no run'}; name the folder of one run, or the model file itself`
+  const names = namesIn(dir)
+  const run = names?.find((name) => ofRuns.some((file) => has(join(name, file))))
+  if (run !== undefined) return `name one of the runs in it, such as ${join(dir, run)}`
+  return `${names?.length === 0 ? 'it is empty' : 'it holds no run'}; name the folder of one run, or the model file itself`
 }
 
-function isEmpty(dir: string): boolean {
+function namesIn(dir: string): string[] | undefined {
   try {
-    return readdirSync(dir).length === 0
+    return readdirSync(dir)
   } catch {
-    return false
+    return undefined
   }
 }
 

@@ -96,7 +96,7 @@ export function requireUnlocked(dir: string): string | undefined {
   if (found === undefined || !isHeld(path, found)) return found
   const { pid = '?', host = '?' } = holderIn(found) ?? {}
   throw new ConfigError(
-    `out: another run writes to ${dir}, process ${pid} on ${host} — expected a separate folder (choose another with --out, or use tutti runs --follow or --stop; if no run writes there, delete ${path})`,
+    `out: another run writes to ${dir}, process ${pid} on ${host} — expected a separate folder (use tutti runs --follow or --stop, or choose another with --out; if no run writes there, delete ${path})`,
     { dir, isLocked: true },
   )
 }

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { isSameFile, requireLocalPath } from '../../base/files/local-path.ts'
-import { makeFolder, replaceFile } from '../../base/files/replace-file.ts'
+import { replaceFile } from '../../base/files/replace-file.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { withoutEnding } from '../../data/media/sources/source.ts'
 import { pixelsOfMask } from '../../data/media/targets/mask.ts'
@@ -66,7 +66,6 @@ export async function writeMarked(
     for (const { file, boxes, picture, mask } of some) {
       const name = freeName(withoutEnding(basename(file)))
       const entry = { file, picture: `${name}.marked.jpg`, mask: mask && `${name}.predicted.png`, boxes }
-      makeFolder(folder)
       replaceFile(join(folder, entry.picture), picture)
       if (mask) replaceFile(join(folder, entry.mask!), mask)
       lines.push(JSON.stringify(entry))

@@ -1,6 +1,6 @@
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
-import { makeFolder, replaceFile } from '../../base/files/replace-file.ts'
+import { replaceFile } from '../../base/files/replace-file.ts'
 import { conditionsOf } from './conditions.ts'
 import { figureSvg } from './figure-svg.ts'
 import { type Format, formats } from './formats.ts'
@@ -42,7 +42,6 @@ function filesOf(publication: Publication, format: Format): File[] {
 
 /** Writes a text file below a folder. @throws {ConfigError} if it cannot be written; {StorageError} if the disk is full */
 export function writeText(out: string, [path, text]: File): void {
-  makeFolder(dirname(join(out, path)))
   replaceFile(join(out, path), new TextEncoder().encode(text))
 }
 

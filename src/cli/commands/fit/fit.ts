@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 import { CheckpointError, ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
+import { lacking } from '../../files/record-folder.ts'
 import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
 import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
 import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group-flags.ts'
@@ -192,7 +193,7 @@ function savedFlags(dir: string): FitFlags {
   const found = [
     [join(dir, fitStateFile), script ? 'that of a script (run the script again, and pass resume to autofit)' : `a damaged ${fitStateFile}`],
     [join(dir, 'model.safetensors'), 'a finished one'],
-    [dir, `no ${fitStateFile} there`],
+    [dir, lacking(dir, fitStateFile)],
   ] as const
   const got = found.find(([file]) => existsSync(file))?.[1] ?? 'no such folder'
   throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of an unfinished \`tutti fit\`, got ${got}`, { dir })

@@ -57,7 +57,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   }
   const fit = await runWorkflow(data, { ...options, ...how, flags: portable(flags) }, display).catch((error: unknown) => {
     if (display.earlyModel !== undefined && !output.json) display.onNote(`a usable model is in ${display.earlyModel}`)
-    throw display.stage === 'score' ? error : withResumeHint(error, dir)
+    throw display.stage === 'score' ? error : withResumeHint(withSetHint(error, flags), dir)
   })
   display.close()
   if (fit.failure !== undefined && (isLarge || exitCodeOf(fit.failure) === exitCodes.interrupted)) output.note(resumeHint(dir))
@@ -152,4 +152,10 @@ function afterScoring(error: unknown, path: string, rows: number): TuttiError {
   if (exitCodeOf(error) === exitCodes.interrupted) return new AbortError(`interrupted while fitting all rows; ${kept}`)
   const { code, message, details } = errorToJSON(error)
   return Object.assign(errorFromJSON({ code, message: `the fit on all rows failed: ${message}; ${kept}`, details }), { cause: error })
+}
+
+/** In `tutti run`, `--set` names an option of the system, so users try that here too. */
+function withSetHint(error: unknown, { set = [] }: FitFlags): unknown {
+  if (!(error instanceof ConfigError && set.some(([name]) => name === error.details['option']))) return error
+  return reworded(error, error.message.replace('(leave it out)', '(leave it out, or use --system-set for an option of the system)'))
 }

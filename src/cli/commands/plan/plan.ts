@@ -144,7 +144,7 @@ function formatPlan(
   all: boolean,
 ): string {
   const { workers, alone, ways, others, leftOut, hosts } = plan
-  const { globalBatchSize } = settings
+  const { globalBatchSize, fabric = 'threads' } = settings
   const most = all ? undefined : shownWays
   const imagined = network ? `${workers} machines like this one, linked by ${networkText(network)}` : `${workers} threads of this machine`
   const place = hosts ? `${workers} workers of these hosts` : imagined
@@ -157,6 +157,7 @@ function formatPlan(
   return [
     wrapText(`${workload} on ${place}${batch}; speed is relative to one worker, memory is that of the largest worker`),
     ...(hosts ? ['', formatTable(hosts, hostColumns)] : []),
+    ...(!hosts && fabric !== 'threads' ? [`--fabric ${fabric} only selects the systems; the times are not those of that fabric`] : []),
     ...table(
       'Systems that train the same model as one worker:',
       [...ways.slice(0, most), ...solo].sort((a, b) => a.secondsPerStep - b.secondsPerStep),

@@ -112,6 +112,14 @@ describe('formatRun', () => {
   })
 })
 
+it('formatRun says that the bytes of lost workers are missing', () => {
+  const row = { ...summarizeRun(syntheticRecord()), workers: 2 }
+  const sentAfter = (kind: 'lost' | 'grown') =>
+    /^sent +(.*)/m.exec(formatRun(row, undefined, { restarts: [{ kind, workers: 2 } as never] }))![1]
+  expect(sentAfter('lost')).toMatch(/^at least .* \(lost workers report nothing\)$/)
+  expect(sentAfter('grown')).toMatch(/^\d.* per worker and step$/)
+})
+
 describe('formatRun for a run that stopped early', () => {
   it('prints the maximum number of steps', () => {
     expect(formatRun(summarizeRun(syntheticRecord()), undefined, { mostSteps: 2000 })).toMatch(/^time .* for 1,404 of at most 2,000 steps/m)

@@ -37,6 +37,8 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
   const steps = row.steps < mostSteps ? `${formatCount(row.steps)} of at most ${formatCount(mostSteps)}` : formatCount(row.steps)
   const training = `${formatSeconds(row.trainSeconds)} for ${steps} ${Math.max(row.steps, mostSteps) === 1 ? 'step' : 'steps'}`
   const waiting = row.workers === 1 ? '' : `, waiting ${(row.waitShare * 100).toFixed(0)} % of the time`
+  const sent = `${formatBytes(Math.round(row.bytesPerWorkerStep))} per worker and step`
+  const isComplete = restarts.every(({ kind }) => kind !== 'lost')
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
     ['began with', origin && originText(origin)],
@@ -66,7 +68,7 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
     ],
     ['stages', details.stages && stagesText(details.stages)],
     ['policy lag', row.policyLag === undefined ? undefined : `${formatNumber(row.policyLag)} updates on average`],
-    ['sent', row.workers === 1 ? 'nothing' : `${formatBytes(Math.round(row.bytesPerWorkerStep))} per worker and step`],
+    ['sent', row.workers === 1 ? 'nothing' : isComplete ? sent : `at least ${sent} (lost workers report nothing)`],
     ['CPU', `${formatSeconds(row.cpuSeconds)}${waiting}${waiting !== '' && simulated ? ' (simulated)' : ''}`],
     ['memory', `${formatBytes(row.peakBytesPerHost)} at most on one host`],
     ['record', dir],

@@ -14,6 +14,7 @@ import { answerList } from '../../../estimators/predict/answer-list.ts'
 import { answersOf } from '../predict/answers.ts'
 import { requestForm, withQuery } from './request-form.ts'
 import { answerTable } from '../../../estimators/predict/answer-table.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
 import { isConversation } from '../../../data/conversation.ts'
 
 /** Runs `tutti serve` until an interrupt. */
@@ -39,7 +40,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
   using stop = interrupts().listen('the open requests', 'finishing')
   await using server = await startServer(routes, flags, (error) => output.fail(`tutti: ${failureLine(error)}`))
   output.printJsonLines()
-  output.result({ model: model.name, url: server.url }, () => `serving ${model.name} at ${server.url}/predict`)
+  output.result({ model: model.name, url: server.url }, () => `serving ${shownText(from)} (${model.name}) at ${server.url}/predict`)
   output.note(`${server.url} shows an example of a request; Ctrl-C stops the server`)
   if (!stop.signal.aborted) await once(stop.signal, 'abort')
 }
