@@ -13,6 +13,20 @@ export function* inFlight(env: RankEnvironment<ChecksJob>, failures: Failures): 
   for (const { what, array, wanted } of started) if (array !== undefined) expect(failures, `in flight: ${what}`, array, wanted)
 }
 
+/** The sums of a deep network: weights and biases alternate, and more small ones are in flight than a thread has places for copies. */
+export function* manyLayers(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
+  const { comm } = env
+  const layers = Array.from({ length: 24 }, (_, at) => pooled(env, 'float32', at % 2 === 0 ? 5000 : 8, `layer ${at}`))
+  for (let step = 0; step < 20; step++) {
+    const requests = layers.map((data) => {
+      fill(data, comm.rank)
+      return comm.start({ kind: 'allReduce', data, op: 'sum' })
+    })
+    for (const request of requests) yield request
+  }
+  for (const [at, data] of layers.entries()) expect(failures, `layer ${at}`, data, (i) => folded('sum', comm.size, i))
+}
+
 /** Messages with one tag arrive in the order in which they were started, however many are in flight. */
 export function* inOrder(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
   const { comm } = env
