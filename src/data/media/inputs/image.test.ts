@@ -1,5 +1,6 @@
 import sharp from 'sharp'
 import { expect, it } from 'vitest'
+import { withWarnings } from '../../../../tests/estimators/with-warnings.ts'
 import { viewedImage } from '../../readers/image-file.ts'
 import { image } from './image.ts'
 
@@ -36,6 +37,15 @@ it('a model of 12 bits takes a higher level as white, and an image of 8 bits as 
   expect(await brightestOf(training, await deepImage(20000, 1))).toBe(255)
   const ordinary = sharp({ create: { width: side, height: side, channels: 3, background: '#0a0a0a' } })
   expect(await brightestOf(training, await ordinary.png().toBuffer())).toBe(10)
+})
+
+it.each([
+  [4095, []],
+  [4096, [expect.stringContaining('levels above 4095, which count as white')]],
+])('a model of 12 bits warns only of levels that it cuts: %i', async (level, expected) => {
+  const [training, content] = [await deepImage(4095, 1), await deepImage(level, 1)]
+  const { warnings } = await withWarnings(() => brightestOf(training, content))
+  expect(warnings).toEqual(expected)
 })
 
 it('a picture of 12 bits is not black', async () => {

@@ -1,3 +1,4 @@
+import { warnOnce } from '../../../base/warn.ts'
 import { asPlanes, BrokenFiles, extentOf, highestDeepLevel, resizedPixels, stretchedPixels } from '../../readers/image-file.ts'
 import { type Collection, evenSample, type TargetName } from '../collection.ts'
 import { contentOf, withRow } from '../media-file.ts'
@@ -52,10 +53,12 @@ export const image: InputKind<ImageInput> = {
     return { kind: 'image', channels, size: [size[0], size[1]] }
   },
   typeOf: ({ channels, size }) => ({ dtype: 'uint8', shape: [channels, ...size] }),
-  decoder:
-    ({ channels, size, resize, usedBits }) =>
-    async (content, path) => {
-      const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, size, usedBits))
-      return { parts: [resize ? data : asPlanes(data, channels, new Uint8Array(channels * size[0] * size[1]))], extent }
-    },
+  decoder: (input) => async (content, path) => {
+    const { channels, size, resize, usedBits } = input
+    const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, size, usedBits))
+    // Finding the highest level decodes the file again, so only images with a white pixel are checked.
+    if (usedBits && data.includes(255) && ((await highestDeepLevel(content, path)) ?? 0) >= 2 ** usedBits)
+      warnOnce(input, `some images have levels above ${2 ** usedBits - 1}, which count as white (a sample of the training images had none)`)
+    return { parts: [resize ? data : asPlanes(data, channels, new Uint8Array(channels * size[0] * size[1]))], extent }
+  },
 }
