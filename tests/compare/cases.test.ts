@@ -196,6 +196,19 @@ describe('a process that dies', () => {
     await comparison!.write(out)
   })
 
+  it('is no failed case if Ctrl-C has killed it while it loaded', async () => {
+    const stop = new AbortController()
+    const pressCtrlC = (progress: CompareProgress): void => {
+      const pid = pidOf(progress)
+      if (pid === undefined) return
+      process.kill(pid, 'SIGINT')
+      stop.abort()
+    }
+    const { error, seen } = await watch({ cases: [network] }, pressCtrlC, stop.signal)
+    expect(error).toMatchObject({ name: 'AbortError', message: 'compare: stopped after 0 of 1 runs' })
+    expect(seen.map(({ event }) => event.type)).toEqual(['begin'])
+  })
+
   it('is ended, with the comparison, by a listener that throws', async () => {
     const { error, pids } = await watch({ cases: [endless, network] }, ({ event }) => {
       if (event.type === 'step') throw new RangeError('of the listener')

@@ -2,6 +2,7 @@ import { workersOf } from '../../run/launch/spread.ts'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { throwIfAborted } from '../../base/abort.ts'
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { readMetrics, readRun, RunFolder } from '../../engine/records/run-folder.ts'
@@ -71,6 +72,8 @@ async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { onEvent, ...
   })
   if (end.type === 'failed') throw end.error
   if (end.type === 'ended') return readRun(spec.dir)
+  // Ctrl-C kills a process that is still loading its code. That is no failure of the case.
+  if (!hasBegun) throwIfAborted(options.signal)
   // If the run never began, any files in its folder are from an earlier run.
   const metrics = hasBegun && !spec.temporary ? readMetrics(spec.dir) : []
   const totalSeconds = (performance.now() - started) / 1000
