@@ -161,6 +161,22 @@ export async function run({ log, quick }: { log(line: string): void; quick: bool
     expect(stopped).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^copy +ms/m) })
   })
 
+  it.each([
+    ['with their commit', (rows: unknown) => ({ rows, commits: ['0123abcd'] }), /^0123abcd( and \w+\+?)?$/],
+    ['as 0.4.0 saved them', (rows: unknown) => rows, /^(\w+\+?)?$/],
+  ])('resumes a benchmark from its finished rows, %s', async (_, saved, commit) => {
+    const rows = [{ case: 'copy', unit: 'ms', ours: 1, peer: 2, peerName: 'memcpy', ratio: 2, spread: 0 }]
+    await mkdir(join(home, 'benchmarks/resumed'), { recursive: true })
+    await mkdir(join(home, 'tutti/bench'), { recursive: true })
+    await write('benchmarks/resumed/main.ts', 'export function* run({ kept }) { yield* kept }')
+    await write('tutti/bench/resumed-quick.json', JSON.stringify(saved(rows)))
+    vi.stubEnv('XDG_CACHE_HOME', home)
+    using _cwd = vi.spyOn(process, 'cwd').mockReturnValue(home)
+    const report = JSON.parse((await tutti('bench', 'resumed', '--quick', '--json')).stdout)
+    expect(report.rows).toEqual(rows)
+    expect(report.commit ?? '').toMatch(commit)
+  })
+
   it('rejects a file that is not a benchmark', async () => {
     const file = await write('other.ts', 'export const value = 1')
     const { exitCode, stderr } = await tutti('bench', file)

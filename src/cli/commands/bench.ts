@@ -1,11 +1,10 @@
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isModuleFile } from '../../base/files/module-file.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import type { BenchContext, Benchmark, BenchReport, BenchRow } from '../../experiments/bench/bench.ts'
-import { cacheFolder } from '../../base/files/search-path.ts'
-import { replaceFile } from '../../base/files/replace-file.ts'
+import { UnfinishedBenchmark } from '../../experiments/bench/unfinished.ts'
 import { machineInfo } from '../../engine/records/machine-info.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
@@ -14,7 +13,6 @@ import { formatNumber, formatRatio, formatSpread } from '../../base/text/format.
 import { argument, integerIn, parseOneOf } from '../terminal/parse.ts'
 import { formatTable } from '../terminal/table.ts'
 import { installedVersions } from '../../base/files/versions.ts'
-import { packageCommit } from '../../base/files/package-commit.ts'
 import { quietLoad, waitForQuiet } from '../../experiments/compare/quiet-machine.ts'
 import { pathArgument } from '../files/declared-paths.ts'
 
@@ -58,10 +56,10 @@ export const addBench: AddCommand = (program, { output }) => {
       const { wait = options.quick ? 0 : 120 } = options
       const load = await waitForQuiet(wait, (first) => output.note(`${busyText(first)}; waiting up to ${wait} s (--wait 0 starts at once)`))
       if (load > quietLoad) output.note(`${busyText(load)}, so the figures will be noisy`)
-      const commit = packageCommit()
-      const unfinished = unfinishedRows(name, options)
+      const unfinished = new UnfinishedBenchmark(`${name}${options.device === 'gpu' ? '-gpu' : ''}${options.quick ? '-quick' : ''}`)
+      const { kept, commits } = unfinished
       const context: BenchContext = {
-        kept: unfinished.kept,
+        kept,
         ...(options.rounds === undefined ? {} : { rounds: options.rounds }),
         quick: options.quick === true,
         ...(options.device && { device: options.device }),
@@ -70,18 +68,14 @@ export const addBench: AddCommand = (program, { output }) => {
         dir: dirname(file),
         log: (line) => output.note(line),
       }
-      if (unfinished.kept.length > 0)
-        output.note(
-          `resuming an interrupted benchmark with ${unfinished.kept.length} finished rows (remove ${unfinished.file} to start again)`,
-        )
+      if (kept.length > 0)
+        output.note(`resuming an interrupted benchmark with ${kept.length} finished rows (remove ${unfinished.file} to start again)`)
       const rows: BenchRow[] = []
       let failure: unknown
       try {
         for await (const row of await benchmark.run(context)) {
           rows.push(row)
-          // Keeps the saved rows that the benchmark has not yet returned again.
-          const later = unfinished.kept.filter((kept) => !rows.some((each) => nameOf(each) === nameOf(kept)))
-          unfinished.write([...rows, ...later])
+          unfinished.save(rows)
         }
         unfinished.remove()
       } catch (error) {
@@ -95,32 +89,13 @@ export const addBench: AddCommand = (program, { output }) => {
         threads: benchmark.threads ?? 'as each row says',
         machine,
         versions: { ...installedVersions(), ...benchmark.versions?.() },
-        ...(commit && { commit }),
+        ...(commits.length > 0 && { commit: commits.join(' and ') }),
         load,
         rows,
       }
       output.result(report, () => formatReport(report))
       if (failure !== undefined) throw failure
     })
-}
-
-function nameOf({ case: title, unit, peerName }: BenchRow): string {
-  return [title, unit, peerName].join()
-}
-
-/** The file with the finished rows of an interrupted benchmark. */
-function unfinishedRows(name: string, options: BenchOptions) {
-  const file = join(
-    cacheFolder(),
-    'bench',
-    `${name.replaceAll(/[^\w-]+/g, '-')}${options.device === 'gpu' ? '-gpu' : ''}${options.quick ? '-quick' : ''}.json`,
-  )
-  return {
-    file,
-    kept: existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as readonly BenchRow[]) : [],
-    write: (rows: readonly BenchRow[]): void => replaceFile(file, new TextEncoder().encode(JSON.stringify(rows))),
-    remove: (): void => rmSync(file, { force: true }),
-  }
 }
 
 const busyText = (load: number): string => `other programs use ${Math.round(100 * load)} % of the cores`

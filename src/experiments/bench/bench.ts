@@ -64,7 +64,7 @@ export interface BenchReport {
   readonly machine: { readonly cpu: string; readonly cores: number; readonly simd: readonly string[]; readonly platform: string }
   /** The versions of Node, tutti, ONNX Runtime and the baselines. */
   readonly versions: Readonly<Record<string, string>>
-  /** The Git commit of a clone, with a plus if its sources were changed since. */
+  /** The Git commit of a clone, with a plus if its sources were changed since. A resumed benchmark may have several, joined by `and`. */
   readonly commit?: string
   /** The share of the cores that other programs used before the first round. Above 0.3, the results are noisy. */
   readonly load: number
