@@ -49,10 +49,7 @@ export function otherModels() {
 }
 
 export function importedModels() {
-  const rows = [
-    ...results.modelsImported,
-    ...results.modelsImportedOnAvx2.map((row) => ({ ...row, case: `oneDNN with AVX2: ${row.case}` })),
-  ]
+  const rows = results.modelsImported
   return [sourceOf(rows).caption, threadComparison(rows, { label: (row) => titleOf(row).replace('imported ', '') })]
 }
 
@@ -129,7 +126,6 @@ export function start() {
 
 export function startOnHosts() {
   const rows = results.start.filter(({ report }) => report.path.includes('/hosts-'))
-  if (rows.length === 0) return ['These times have not been measured yet.']
   const problems = select(rows, /^report of/).map((row) => [row.case.replace('report of ', ''), number(row.ours, 2)])
   return [sourceOf(rows).caption, comparison(select(rows, /^first step/)), table(['Problem', 'Reported after, s'], problems)]
 }
