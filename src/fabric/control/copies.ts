@@ -34,7 +34,7 @@ export class Copies {
     return this.#nextTurn++
   }
 
-  /** Without a turn, a place is free only if nobody is in the queue. */
+  /** Without a turn, a place is free only if the queue is empty. */
   isFreeFor(turn = this.#nextTurn): boolean {
     if (turn !== this.#added) return false
     const place = turn % numCopies
