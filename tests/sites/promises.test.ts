@@ -199,7 +199,8 @@ describe('a site', slow, () => {
       {},
       false,
     )
-    await trainSaving({ out, resume: out })
+    const { summary } = await trainSaving({ out, resume: out })
+    expect(summary.restarts).toMatchObject([{ cause: expect.stringMatching(/^site \S+ has other rows or no checkpoint$/) }])
     expect(sites.notes.flat().join()).toMatch(/it has no checkpoint of step \d+ for these rows/)
   })
 

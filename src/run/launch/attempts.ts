@@ -227,7 +227,7 @@ export class Attempts<Plan extends JobPlan> {
         : lostHosts.length > 0
           ? lossText('host', lostHosts)
           : lossText('rank', loss?.ranks ?? ended.lost)
-    const change: Change = (!ended.error && ended.change) || { kind: 'lost', cause }
+    const change: Change = (!ended.error && ended.change) || { kind: 'lost', cause: loss?.cause ?? cause }
     const repeatedSteps = replays ? 0 : step - restartedAt
     this.#pending = { ...change, step, seconds, workersBefore: old.described.spread.workers, workers, hosts, lostHosts, repeatedSteps }
   }

@@ -137,7 +137,8 @@ async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOpt
     if (lacksStep) rmSync(manifestPath)
     const hosts = (lacksStep ? [details['site']] : error instanceof PeerLostError && details['lostSites']) as string[] | undefined
     const loss = hosts && { ranks: hosts.map((name) => names.indexOf(name)), hosts, silentHosts: [], step, at: performance.now() }
-    return { ...launched([]), error: errorToJSON(error), ...(loss && { loss }) }
+    const cause = lacksStep ? `site ${details['site']} has other rows or no checkpoint` : undefined
+    return { ...launched([]), error: errorToJSON(error), ...(loss && { loss: { ...loss, ...present({ cause }) } }) }
   }
 }
 
