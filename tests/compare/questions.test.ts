@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { ResultsDocument } from '../../dist/experiments/compare/report/results.js'
 import { compare, data, nn, optim } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
@@ -54,11 +54,15 @@ describe('the questions', () => {
   })
 
   it('forecasts 1,024 workers with a batch for each, also beyond the rows of the dataset', async () => {
+    vi.stubEnv('XDG_CACHE_HOME', join(home, 'cache'))
+    onTestFinished(() => void vi.unstubAllEnvs())
     const { answer, rows } = await compared(`${small} --systems bsp --workers 1,4,1024 --worker-batch-size 8 --network lan --forecast`)
     expect(rows.map((row) => [row.workers, row.globalBatchSize, row.paradigm, row.score])).toEqual(
       [1, 4, 1024].map((workers) => [workers, 8 * workers, 'virtual', undefined]),
     )
     expect(answer('scaling')).toMatch(/with 1,024 workers, bsp is .* as fast as one worker.*\(simulated\)/)
+    // A busy machine then causes a warning.
+    expect(rows[0].hasTimedOperations).toBe(true)
   })
 })
 

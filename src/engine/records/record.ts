@@ -257,7 +257,7 @@ export interface RunSummary {
   readonly idleCores?: number
   /** In the suite: the time of a fixed computation before or after the run, divided by its time at the start. */
   readonly slowdown?: number
-  /** In the suite: the run has timed operations for its simulation, so the state of the machine has affected it. */
+  /** In the suite, or in a forecast: the run has timed operations for its simulation, so the state of the machine has affected it. */
   readonly hasTimedOperations?: true
   readonly finalLoss?: number
   /** For a translation workload: the BLEU score of its test sentences, from 0 to 100. */

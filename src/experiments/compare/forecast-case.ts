@@ -1,5 +1,6 @@
 /** Cases that take their times from `plan`. They learn nothing, so they can have thousands of workers. */
 import { ConfigError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import { upTo } from '../../base/up-to.ts'
 import { take } from '../../data/rows/take.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
@@ -45,7 +46,12 @@ export async function forecastCase(chosen: PlannedCase, { signal, onStart }: Run
   const config = chosen.plan as RunConfig
   const { fabric: _, ...spec } = planSpec(await loadCase(one.workload, options, own, signal), options)
   const isAlone = one.workers === 1
-  const found = await plan({ ...spec, workers: Math.max(2, one.workers), systems: isAlone ? [] : [system] }, signal ? { signal } : {})
+  const measuring: { hasTimedOperations?: true } = {}
+  const onProgress = (): void => {
+    measuring.hasTimedOperations = true
+  }
+  const asked = { ...spec, workers: Math.max(2, one.workers), systems: isAlone ? [] : [system] }
+  const found = await plan(asked, { onProgress, ...present({ signal }) })
   const way = (isAlone ? found.alone : undefined) ?? found.ways[0] ?? found.others[0]!
   const { steps } = config.preflight
   const trainSeconds = steps * way.secondsPerStep
@@ -59,6 +65,7 @@ export async function forecastCase(chosen: PlannedCase, { signal, onStart }: Run
       ...{ steps, epochs: (steps * config.globalBatchSize!) / config.rows, trainSeconds, samplesPerSecond: way.rowsPerSecond },
       ...{ totalSeconds: trainSeconds, cpuSeconds: one.workers * computeSeconds, peakRssBytes: way.memoryBytes },
       whyUnscored: 'a forecast learns nothing',
+      ...measuring,
     },
     metrics: [],
     // One worker stands for all.
