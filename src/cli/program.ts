@@ -112,6 +112,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
       if (caller || isDetached) output.watcher = endAfterChecks(command, caller ?? '--detach')
       remote = await openRemoteFolder(command, output)
       if (!remote) output.watcher ??= reports
+      guard?.[Symbol.dispose]()
       guard = await guardPaths(command, output)
     })
     try {

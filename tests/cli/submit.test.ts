@@ -51,6 +51,11 @@ it('names the system for several workers, which `--workers auto` alone does not 
   expect(defaultSystem(['rl-dqn', 'rl-apex'], options)).toBe('rl-dqn')
 })
 
+it('names the default folder after the system that the job will use', async () => {
+  expect(await scriptOf('-N2', '--', 'run', '--workload', 'mlp/waveform')).toMatch(/ --out runs\/\S+-bsp-mlp/)
+  expect(await scriptOf('-N2', '--', 'run', '--workload', 'rl/cart-pole')).toMatch(/ --out runs\/\S+-rl-ppo-/)
+})
+
 it('keeps arguments as text, and secrets out of the script', async () => {
   const out = join(home, `a b'c"%j $HOME\n#SBATCH --hold`)
   const address = 'postgres://ann:hunter2@database.invalid/shop'

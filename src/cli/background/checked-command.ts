@@ -19,10 +19,15 @@ export class CheckedCommand extends Error {
     this.settings = settings
   }
 
+  /** Whether the user has named no folder. */
+  get hasDefaultFolder(): boolean {
+    const { out, resume } = this.command.opts()
+    return (out ?? resume) === undefined
+  }
+
   /** Adds flags to the arguments of the command, and its folder if the user has named none. */
   argumentsWith(args: readonly string[], flags: readonly string[] = []): string[] {
-    const { out, resume } = this.command.opts()
-    return args.toSpliced(1, 0, ...((out ?? resume) === undefined ? ['--out', this.dir] : []), ...flags)
+    return args.toSpliced(1, 0, ...(this.hasDefaultFolder ? ['--out', this.dir] : []), ...flags)
   }
 }
 

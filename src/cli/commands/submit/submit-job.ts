@@ -40,11 +40,13 @@ export async function submitJob(
   const checked = await check?.(args)
   // The run has finished earlier, and the command has said so.
   if (!checked) return
-  const { dir } = checked
   const settings = checked.settings as CheckedSettings
-  const added = [...resumeFlags(checked), ...workerFlags(settings, flags, maySpanNodes(flags, options))]
+  const [resuming, spreading] = [resumeFlags(checked), workerFlags(settings, flags, maySpanNodes(flags, options))]
+  // The default folder is named after the system, which depends on the workers.
+  const spread = (checked.hasDefaultFolder && (await check?.(args.toSpliced(1, 0, ...spreading)))) || checked
+  const { dir } = spread
   await checkTable(settings, output)
-  const { text, secrets, omitted } = jobScript(dir, checked.argumentsWith(args, added), options)
+  const { text, secrets, omitted } = jobScript(dir, spread.argumentsWith(args, [...resuming, ...spreading]), options)
   if (flags.print) {
     if (omitted.length > 0) output.note(`pass ${joinWords(omitted)} to sbatch yourself, because the script has only plain options`)
     return output.json ? output.result({ dir: resolve(dir), text }, () => '') : output.print(text.trimEnd())
