@@ -1,4 +1,4 @@
-import { appendFileSync, linkSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { freemem, tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { data, readRun } from 'tutti'
@@ -8,6 +8,7 @@ import { measure, type Usage } from './measure.ts'
 import * as splitModel from './split-model.ts'
 
 const columns = 20
+const tinyRows = 1000
 const MiB = 2 ** 20
 const python = process.env['TUTTI_PYTHON'] ?? 'python3'
 const install = 'pip install scikit-learn lightgbm pandas pyarrow'
@@ -76,7 +77,7 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
   const [csv, tiny, parquet, out] = [join(folder, 'all.csv'), join(folder, 'tiny.csv'), join(folder, 'all.parquet'), join(folder, 'run')]
   context.log(`size: writing ${rows.toLocaleString('en')} rows to ${folder}`)
   await writeCsv(csv, rows)
-  await writeCsv(tiny, 1000)
+  await writeCsv(tiny, tinyRows)
   const script = join(context.dir, 'peers', 'fit.py')
   const converted = await measure(python, [script, 'parquet', csv, parquet]).catch(() =>
     context.log(`size: for Parquet and the comparisons, ${install}`),
@@ -85,10 +86,11 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
   const { mpiProblem } = await fabricRequirements()
   if (mpiProblem !== undefined) context.log(`size: cases with processes are left out: ${mpiProblem}`)
 
-  const tutti = (path: string, args: readonly string[]) => async (): Promise<Result> => {
+  const tutti = (path: string, count: number, args: readonly string[]) => async (): Promise<Result> => {
     const main = join(context.dir, '..', '..', 'dist', 'cli', 'main.js')
     const usage = await measure(process.execPath, [main, ...args, '--data', path, '--target', 'y', '--out', out, '--force', '--json'])
     const { config, summary } = readRun(out)
+    if (config.rows < 0.79 * count) throw new Error(`size: rows of ${path} are missing — expected 80 % of ${count}, got ${config.rows}`)
     const { accuracy = summary.finalMetric } = JSON.parse(usage.stdout)
     return { ...usage, accuracy, trainSeconds: summary.trainSeconds, announcedMiB: config.preflight.memoryBytes / MiB }
   }
@@ -105,9 +107,9 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
       title,
       peerName: models[model].library,
       units: ['cpuSeconds', 'peakMiB'],
-      ours: tutti(path, args),
+      ours: tutti(path, count, args),
       peer,
-      idle: { run: tutti(tiny, args), rowMiB },
+      idle: { run: tutti(tiny, tinyRows, args), rowMiB },
     }
     return spread === '2 processes' && mpiProblem !== undefined ? [] : [made]
   }
@@ -127,8 +129,8 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
       title: `${name}, ${sizeMB} MB of CSV, --memory ${limitMB}MB`,
       peerName: 'tutti in memory',
       units: ['trainSeconds', 'wallSeconds', 'peakMiB'],
-      ours: tutti(large, [...args, '--memory', `${limitMB}MB`]),
-      peer: tutti(large, args),
+      ours: tutti(large, copies * rows, [...args, '--memory', `${limitMB}MB`]),
+      peer: tutti(large, copies * rows, args),
     }
 }
 
@@ -185,9 +187,9 @@ function writeNumber(value: number, text: Buffer, start: number): number {
   return at
 }
 
-/** A folder whose parts are all links to one file. */
+/** A folder whose parts are all copies of one file. Links would count as one part. */
 function repeated(path: string, count: number): string {
   const folder = mkdtempSync(`${path}-parts-`)
-  for (let part = 0; part < count; part++) linkSync(path, join(folder, `part-${part}${extname(path)}`))
+  for (let part = 0; part < count; part++) copyFileSync(path, join(folder, `part-${part}${extname(path)}`))
   return folder
 }

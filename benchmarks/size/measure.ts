@@ -11,7 +11,14 @@ export interface Usage {
   readonly stdout: string
 }
 
+interface Sample {
+  readonly pid: string
+  readonly residentMiB: number
+  readonly cpuSeconds: number
+}
+
 const ticksPerSecond = 100
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 
 /** Runs a command to its end. Needs Linux. @throws {Error} with its last line if it fails */
 export async function measure(command: string, args: readonly string[], sampleMs = 50): Promise<Usage> {
@@ -23,28 +30,37 @@ export async function measure(command: string, args: readonly string[], sampleMs
       printed[name] += text
     })
   let peakMiB = 0
+  const secondsOf = new Map<string, number>()
   const sampling = setInterval(() => {
-    peakMiB = Math.max(peakMiB, residentMiB(String(child.pid)))
+    const samples = samplesFrom(String(child.pid))
+    peakMiB = Math.max(peakMiB, sum(samples.map(({ residentMiB }) => residentMiB)))
+    for (const { pid, cpuSeconds } of samples) secondsOf.set(pid, cpuSeconds)
   }, sampleMs)
   const [code] = await once(child, 'close').finally(() => clearInterval(sampling))
   if (code !== 0) throw new Error(`${args.join(' ')}: ${printed.stderr.trim().split('\n').at(-1) || printed.stdout}`)
-  return { cpuSeconds: childSeconds() - cpuBefore, wallSeconds: (performance.now() - started) / 1000, peakMiB, stdout: printed.stdout }
+  // Linux counts only the children that a command has waited for, which leaves out those of mpirun. The samples miss short ones.
+  const cpuSeconds = Math.max(childSeconds() - cpuBefore, sum([...secondsOf.values()]))
+  return { cpuSeconds, wallSeconds: (performance.now() - started) / 1000, peakMiB, stdout: printed.stdout }
 }
 
-function residentMiB(pid: string): number {
+/** The present state of a process and of all its descendants. */
+function samplesFrom(pid: string): Sample[] {
   try {
     const read = (name: string): string => readFileSync(`/proc/${pid}/${name}`, 'utf8')
-    const own = Number(/^VmRSS:\s*(\d+)/m.exec(read('status'))?.[1] ?? 0) / 1024
+    const residentMiB = Number(/^VmRSS:\s*(\d+)/m.exec(read('status'))?.[1] ?? 0) / 1024
     const children = readdirSync(`/proc/${pid}/task`).flatMap((task) => read(`task/${task}/children`).split(' ').filter(Boolean))
-    return children.reduce((sum, each) => sum + residentMiB(each), own)
+    return [{ pid, residentMiB, cpuSeconds: secondsIn(pid, 'own') }, ...children.flatMap(samplesFrom)]
   } catch {
     // The process or one of its threads has just ended.
-    return 0
+    return []
   }
 }
 
 /** Processor time of the child processes that have ended. */
-function childSeconds(): number {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ')
-  return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond
+const childSeconds = (): number => secondsIn('self', 'children')
+
+function secondsIn(pid: string, whose: 'own' | 'children'): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')
+  const user = whose === 'own' ? 11 : 13
+  return (Number(fields[user]) + Number(fields[user + 1])) / ticksPerSecond
 }
