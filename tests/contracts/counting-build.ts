@@ -8,13 +8,15 @@ import { join, resolve } from 'node:path'
 import binaryen from 'assemblyscript/binaryen'
 import { parseSync, Visitor } from 'rolldown/utils'
 
-const counter = 'var turns$ = (globalThis.countedTurns ??= new Float64Array(1));'
+const counters = [
+  'var turns$ = (globalThis.countedTurns ??= new Float64Array(1));',
+  "var kernelTurns$ = (globalThis.countedKernelTurns ??= new WebAssembly.Global({ value: 'f64', mutable: true }, 0));",
+].join('')
 
 /** Each of these texts must occur in the build. */
 const patches: readonly (readonly [RegExp, string])[] = [
-  [/function cpuSeconds\(\) \{/, '$& return turns$$[0] / 1e9;'],
-  [/(kernelModule\(\), \{ env: \{ memory)/, '$1, log_execution() { turns$$[0]++ }'],
-  [/(Instance\(module, \{ env: \{ memory)/, '$1, log_execution() {}'],
+  [/function cpuSeconds\(\) \{/, '$& return (turns$$[0] + kernelTurns$$.value) / 1e9;'],
+  [/\{ env: \{ memory/g, '$&, turns: kernelTurns$$'],
   // Messages have their own count, and the start is no work.
   [/const (start|letter|leastStep)Seconds = [-.\de]+/g, 'const $1Seconds = 1e-9'],
   [/const how = this.#shrinks/, 'for (const { data } of kept) turns$$[0] += data?.length ?? 0; $&'],
@@ -33,6 +35,12 @@ function withCountedLoops(source: string): string {
 function countKernelLoops(file: string): void {
   const kernels = binaryen.readBinary(readFileSync(file))
   kernels.runPasses(['log-execution'])
+  // The pass calls an imported function. A call of JavaScript would take longer than most turns.
+  const { f64, i32, none } = binaryen
+  kernels.removeFunction('log_execution')
+  kernels.addGlobalImport('turns', 'env', 'turns', f64, true)
+  const count = kernels.global.set('turns', kernels.f64.add(kernels.global.get('turns', f64), kernels.f64.const(1)))
+  kernels.addFunction('log_execution', i32, none, [], count)
   writeFileSync(file, kernels.emitBinary())
   kernels.dispose()
 }
@@ -53,7 +61,7 @@ export function countingBuild(): string {
       source = source.replace(...patch)
       unused.delete(patch)
     }
-    writeFileSync(join(dist, name), counter + source)
+    writeFileSync(join(dist, name), counters + source)
   }
   for (const [pattern] of unused) throw new Error(`counting build: dist/ has no ${pattern} (update the pattern)`)
   return root

@@ -75,8 +75,9 @@ it('weightDecay shrinks the weights, dropout raises the training loss, and cosin
 })
 
 it.each([1, 2])('a fit on %i workers that is stopped within an epoch resumes to the same weights', slow, async (workers) => {
-  // Long enough that the stop comes before the end on a busy machine, too.
-  const settings = { hiddenLayerSizes: 256, maxIter: 150, nIterNoChange: 150, batchSize: 2, dropout: 0.1, earlyStopping: true }
+  // Long enough that the stop comes before the end on a busy machine, too. The steps of two workers take far longer there.
+  const maxIter = workers === 1 ? 150 : 50
+  const settings = { hiddenLayerSizes: 256, maxIter, nIterNoChange: 150, batchSize: 2, dropout: 0.1, earlyStopping: true }
   const out = mkdtempSync(join(tmpdir(), 'tutti-mlp-'))
   const stop = new AbortController()
   const onEvent = ({ type }: { readonly type: string }): void => (type === 'step' ? stop.abort() : undefined)
