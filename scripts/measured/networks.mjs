@@ -74,26 +74,21 @@ export function device() {
 
 export function pretrained() {
   const rows = results.pretrained
-  const source = sourceOf(rows)
   const steps = select(rows, /^step.*; PyTorch/).map((step) => {
     const title = step.case.replace('step of ', '')
-    return [
-      title.replace(/, .*,/, ',') + source.mark(step),
-      ...bothSides(step),
-      ...bothSides(rows.find((row) => row.case === `memory of ${title}`)),
-    ]
+    return [title.replace(/, .*,/, ','), ...bothSides(step), ...bothSides(rows.find((row) => row.case === `memory of ${title}`))]
   })
   const label = (row) =>
     row.case.replace(/from the start of the process to the | and its tokenizer| after one epoch|tokens per second of /, '')
   return [
-    source.caption,
+    sourceOf(rows).caption,
     table(['Against PyTorch', 'Step, s CPU', 'Ratio', 'Memory, MiB', 'Ratio'], steps),
-    comparison(select(rows, /; (transformers|all parameters)$/), { label, source }),
+    comparison(select(rows, /; (transformers|all parameters)$/), { label }),
   ]
 }
 
 export function languageModel() {
-  return comparisonsByRun(results.languageModel, { more: { Note: (row) => row.note ?? '' } })
+  return [comparison(results.languageModel, { more: { Note: (row) => row.note ?? '' } })]
 }
 
 export function translation() {

@@ -29,8 +29,8 @@ export function summary() {
     [
       '[Fine-tuning](/benchmarks/pretrained/README.md#results), against PyTorch',
       `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}; steps and generation of SmolLM2: ${range(select(results.languageModel, /; (s|s CPU|tokens\/s);/))}`,
-      `loading RoBERTa: ${lowest(select(pretrained, /^loading RoBERTa/))}`,
-      versionsOf([...pretrained, ...results.languageModel]),
+      `none, but a frozen MiniLM needs more memory: ${ratioOf(pretrained, /^memory of MiniLM.*frozen/)}`,
+      versionsOf(pretrained),
     ],
     [
       '[Two workers](/benchmarks/scaling/README.md#results), against one',

@@ -23,6 +23,9 @@ function allOf(benchmark) {
   return (existsSync(folder) ? readdirSync(folder) : []).sort().flatMap((file) => read(benchmark, file.replace('-2-cores.json', '')))
 }
 
+const pretrained = read('pretrained', 'epyc-avx2')
+const isLanguageModel = (row) => row.case.includes('SmolLM2')
+
 /** Add each new result file here. */
 export const results = {
   accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
@@ -42,14 +45,14 @@ export const results = {
   forecastM3: read('forecast', 'm3-epyc-avx2'),
   jobs: allOf('jobs'),
   kmeans: read('kmeans', 'epyc-avx2'),
-  languageModel: ['adapters', 'answers', 'ddp', 'fsdp', 'perplexity'].flatMap((part) => read('pretrained', `${part}-skylake`)),
+  languageModel: pretrained.filter(isLanguageModel),
   mapReduce: read('map-reduce', 'skylake'),
   models: read('models', 'epyc-avx2'),
   modelsImported: read('models', 'imported-epyc-avx2'),
   modelsOnXeon: read('models', 'cascade-lake'),
   precision: read('precision', 'epyc-avx512'),
   predict: read('predict', 'epyc-avx2'),
-  pretrained: newestOf('pretrained', 'start-skylake', 'epyc-avx512'),
+  pretrained: pretrained.filter((row) => !isLanguageModel(row)),
   rl: read('rl', 'epyc'),
   scaling: read('scaling', 'skylake'),
   serve: read('serve', 'epyc-avx2'),
