@@ -96,8 +96,8 @@ export function translation() {
 }
 
 export function splitModel() {
-  const lines = results.splitModel.map((row) => [row.case.replace('split transformer, ', ''), number(row.ours), row.note])
-  return [sourceOf(results.splitModel).caption, table(['Case', 'Peak memory, MiB', 'Note'], lines)]
+  const lines = select(results.size, /^split/).map((row) => [row.case.replace('split transformer, ', ''), number(row.ours), row.note])
+  return [table(['Case', 'Peak memory, MiB', 'Note'], lines)]
 }
 
 export function accuracy() {

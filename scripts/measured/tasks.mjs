@@ -77,13 +77,12 @@ export function data() {
 }
 
 export function size() {
-  const { caption, mark } = sourceOf(results.size)
-  const lines = select(results.size, /(1 worker|parts.*); CPU s|; s in all/).map((time) => {
+  const lines = select(results.size, /; (CPU s|s in all);/).map((time) => {
     const memory = only(results.size, new RegExp(`^${time.case}; MiB`))
     const cells = (row) => (row.peer === null ? [number(row.ours), ''] : bothSides(row))
-    return [time.case + mark(time), time.peer === null ? 'too large' : time.peerName, ...cells(time), ...cells(memory)]
+    return [time.case, time.peer === null ? 'too large' : time.peerName, ...cells(time), ...cells(memory)]
   })
-  return [caption, table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
+  return [sourceOf(results.size).caption, table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
 }
 
 export function applications() {
