@@ -57,7 +57,7 @@ export const results = {
   scaling: read('scaling', 'skylake'),
   serve: read('serve', 'epyc-avx2'),
   size: read('size', 'epyc-avx2'),
-  sites: newestOf('sites', 'scores-epyc-avx2', 'epyc-avx2'),
+  sites: read('sites', 'epyc-avx2'),
   start: allOf('start'),
   step: read('step', 'epyc-avx2'),
   streams: read('streams', 'epyc'),

@@ -112,12 +112,11 @@ export function faults() {
 
 export function sites() {
   const rows = results.sites
-  const { caption, mark } = sourceOf(rows)
   const scores = rows
     .filter((row) => row.unit.startsWith('%'))
-    .map((row) => [`${row.case}${mark(row)}`, row.unit, row.ours.toFixed(2), `${row.peerName}: ${row.peer.toFixed(2)}`])
+    .map((row) => [row.case, row.unit, row.ours.toFixed(2), `${row.peerName}: ${row.peer.toFixed(2)}`])
   return [
-    caption,
+    sourceOf(rows).caption,
     table(['Case', 'Unit', 'tutti', 'Baseline'], scores),
     `At a round trip of 30 ms, 100 boosted trees take ${number(only(rows, /round trip/).ours)} s. A round of federated averaging between three sites costs:`,
     comparison(select(rows, /^a round/)),
