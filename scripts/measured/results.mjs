@@ -63,7 +63,7 @@ export const results = {
   streams: read('streams', 'epyc'),
   systems: read('systems', 'epyc-avx2'),
   tables: read('tables', 'skylake'),
-  translation: read('tables', 'translation-skylake'),
+  translation: read('tables', 'translation-epyc-avx2'),
 }
 
 /** The rows whose text `case; unit; baseline` matches the pattern. @throws if there are none, so a renamed case cannot vanish from the page */
