@@ -46,6 +46,12 @@ function showCallablesAsFunctions() {
   }
 }
 
+/** Beside the comment of its signature, a function may get that of its file, or that of a constant that wraps it. */
+function removeSecondComments({ project }) {
+  for (const each of project.getReflectionsByKind(ReflectionKind.Function))
+    if (each.signatures?.every(({ comment }) => comment?.summary.length > 0)) each.comment = undefined
+}
+
 /** The plugin for missing exports also adds inherited getters to the modules, where their links would lead nowhere. */
 function removeStrayGetters({ project }) {
   const members = project.getReflectionsByKind(ReflectionKind.Module).flatMap(({ children }) => children ?? [])
@@ -88,6 +94,7 @@ export async function buildSite(folder) {
   addMissingExports(app)
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, removeStrayGetters, 1)
   showCallablesAsFunctions()
+  app.converter.on(Converter.EVENT_RESOLVE_END, removeSecondComments)
   tuneSearch(app.renderer)
   app.renderer.defineRouter('manual', ManualRouter)
   app.renderer.defineTheme('manual', ManualTheme)

@@ -169,7 +169,10 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
   if (total === 0) throw new ConfigError('fit: sampleWeight — expected at least one weight above 0, got none')
 }
 
-/** Runs a classical system. Estimators and the command line use this function, too. @throws the same errors as `train` */
+/**
+ * Runs a classical system. Estimators and the command line use this function, too. An aborted `signal` has the same effect as for `train`.
+ * @throws the same errors as `train`
+ */
 export async function fit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   using _warnings = warningScope()
   requireOptions('fit', given, fitOptions)

@@ -30,6 +30,7 @@ it('npm run docs:site builds all pages and entries, with a search and without a 
   const wanted = [...pagesBelow('docs').map((path) => path.replace(/md$/, 'html')), 'api/functions/tutti.fit.html']
   expect(wanted.filter((url) => !urls.has(url))).toEqual([])
   expect(index.invertedIndex.map(([word]) => word)).toContain('sbatch')
+  expect(read('.build/site/api/functions/tutti.fit.html').match(/Runs a classical system/g)).toHaveLength(1)
 })
 
 it('names missing files, pictures and anchors', () => {
