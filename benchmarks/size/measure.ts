@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
+import { sumOf } from '../../src/base/sums.ts'
 
 /** What a command and all its child processes have used. */
 export interface Usage {
@@ -18,7 +19,6 @@ interface Sample {
 }
 
 const ticksPerSecond = 100
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 
 /** Runs a command to its end. Needs Linux. @throws {Error} with its last line if it fails */
 export async function measure(command: string, args: readonly string[], sampleMs = 50): Promise<Usage> {
@@ -33,13 +33,13 @@ export async function measure(command: string, args: readonly string[], sampleMs
   const secondsOf = new Map<string, number>()
   const sampling = setInterval(() => {
     const samples = samplesFrom(String(child.pid))
-    peakMiB = Math.max(peakMiB, sum(samples.map(({ residentMiB }) => residentMiB)))
+    peakMiB = Math.max(peakMiB, sumOf(samples.map(({ residentMiB }) => residentMiB)))
     for (const { pid, cpuSeconds } of samples) secondsOf.set(pid, cpuSeconds)
   }, sampleMs)
   const [code] = await once(child, 'close').finally(() => clearInterval(sampling))
   if (code !== 0) throw new Error(`${args.join(' ')}: ${printed.stderr.trim().split('\n').at(-1) || printed.stdout}`)
   // Linux counts only the children that a command has waited for, which leaves out those of mpirun. The samples miss short ones.
-  const cpuSeconds = Math.max(childSeconds() - cpuBefore, sum([...secondsOf.values()]))
+  const cpuSeconds = Math.max(childSeconds() - cpuBefore, sumOf([...secondsOf.values()]))
   return { cpuSeconds, wallSeconds: (performance.now() - started) / 1000, peakMiB, stdout: printed.stdout }
 }
 
