@@ -72,11 +72,11 @@ export function comparisonsByRun(rows, options) {
 }
 
 /** One line for each row. A unit or baseline that all rows share moves to the head. */
-export function comparison(rows, { label = (row) => row.case, ours = 'tutti', source = sourceOf(rows), more = {} } = {}) {
+export function comparison(rows, { label = (row) => row.case, ours = 'tutti', more = {} } = {}) {
   const [units, peers] = [distinct(rows.map((row) => row.unit)), distinct(rows.map((row) => row.peerName))]
   const head = ['Case', units.length === 1 ? `${ours}, ${units[0]}` : ours, peers.length === 1 ? peers[0] : 'Baseline', 'Ratio']
   const lines = rows.map((row) => [
-    label(row) + source.mark(row),
+    label(row),
     number(row.ours) + (units.length === 1 ? '' : ` ${row.unit}`),
     row.peer === null ? '' : (peers.length === 1 ? '' : `${row.peerName}: `) + number(row.peer),
     ratio(row),
