@@ -1,5 +1,5 @@
 // The blocks of docs/measured.md about estimators and tables.
-import { comparison, comparisonsByRun, listOf, number, range, sourceOf, table, threadComparison } from './format.mjs'
+import { captionOf, comparison, comparisonsByRun, listOf, number, range, table, threadComparison } from './format.mjs'
 import { fromNote, only, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
 
 /** The title of a case, without the words that its baseline or its family already imply. */
@@ -19,13 +19,12 @@ const usual = [
 
 export function classical() {
   const rows = usual.flatMap((pattern) => select(results.classical, pattern)).toSorted((a, b) => a.case.localeCompare(b.case, 'en'))
-  const source = sourceOf(results.classical)
   const oneThread = select(results.classical, /1 thread/)
   const memory = oneThread.map((row) => ({ ...row, ratio: Number(fromNote(row, /(?:([\d.]+) of its memory)?$/)[0]) }))
   const large = memory.filter((row) => row.ratio > 2)
   return [
-    source.caption,
-    threadComparison(rows, { source, label: withBaseline }),
+    captionOf(results.classical),
+    threadComparison(rows, { label: withBaseline }),
     [
       slower(oneThread).length === 0
         ? `- **Slower on one thread** in none of ${oneThread.length} comparisons.`
@@ -44,7 +43,7 @@ export function kmeans() {
   const rows = results.kmeans
   const largest = Math.max(...rows.map((row) => Number(fromNote(row, /differs by (\S+)/)[0])))
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     `One iteration of k-means on MNIST has ratios of ${range(select(rows, /1 thread/))} on one thread, and ${range(select(rows, /2 threads/))} on two. ` +
       `tutti sums the inertia in float64, so it differs from scikit-learn's by up to ${largest.toExponential(1)} of its value.`,
   ]
@@ -55,7 +54,7 @@ export function boosting() {
     Rounds: (row) => fromNote(row, /after (\d+) rounds/)[0],
     'Messages per tree': (row) => fromNote(row, /([\d.]+) messages per tree/)[0],
   }
-  return [sourceOf(results.boosting).caption, comparison(results.boosting, { more })]
+  return [captionOf(results.boosting), comparison(results.boosting, { more })]
 }
 
 export function autofit() {
@@ -70,7 +69,7 @@ export function autofit() {
       `${number(row.ours)} / ${number(row.peer)}`,
     ]
   })
-  return [sourceOf(results.autofit).caption, table(['Score', 'Baseline', 'Wins', 'Ties', 'Losses', 'Mean rank'], lines)]
+  return [captionOf(results.autofit), table(['Score', 'Baseline', 'Wins', 'Ties', 'Losses', 'Mean rank'], lines)]
 }
 
 const jobsOfParts = (...parts) => results.jobs.filter(({ report }) => parts.some((part) => report.path.includes(`/${part}-`)))
@@ -83,7 +82,7 @@ export function otherJobs() {
   const growth = ofDriver.map((row) => [row.case, ...[row.ours, row.peer].map((value) => `${number(value)} ${row.unit}`)])
   return [
     ...comparisonsByRun(jobsOfParts('cores', 'forest', 'spark', 'tickets', 'wide'), withScores),
-    sourceOf(ofDriver).caption,
+    captionOf(ofDriver),
     table(['Case', 'All rows', 'A tenth of the rows'], growth),
   ]
 }
@@ -98,7 +97,7 @@ export function mixed() {
   })
   const mean = only(rows, /^all mixed/)
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     table(['Table', 'Score', 'tutti', 'skrub', 'FLAML', 'First model, s'], lines),
     `The mean score is ${score(mean.ours)}, against ${score(mean.peer)} for the better baseline of each table.`,
   ]
@@ -108,7 +107,7 @@ export function tables() {
   const mean = only(results.tables, /^mean of/)
   const each = results.tables.filter((row) => row !== mean)
   return [
-    sourceOf(each).caption,
+    captionOf(each),
     `Over ${each.length} tables, the default network of \`tutti run --data\` has a mean accuracy or R² of ${number(mean.ours)}, ` +
       `and gradient boosting of ${number(mean.peer)}. The network loses on ${slower(each).length} tables.`,
   ]

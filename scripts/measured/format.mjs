@@ -39,37 +39,25 @@ export function table(head, lines) {
 /** Only the result files name these versions. */
 const minorPackages = ['numpy', 'onnxruntime', 'koffi']
 
-/**
- * Describes where rows come from. `caption` names the command, and the machine and versions of each result file.
- * If there are several files, `mark(row)` returns the sign that connects a row to its file.
- */
-export function sourceOf(rows) {
-  const files = distinct(rows.map((row) => row.report))
-  const signs = ['', '†', '‡', '§', '¶', '‖', '◊']
-  if (files.length > signs.length) throw new Error(`docs-measured: a table has ${files.length} result files (add a sign for each)`)
-  const machines = files.map(({ machine, versions, commit, load, path }, index) => {
-    const processor = `${machine.cpu.replaceAll(/\(R\)|Processor @ /g, '')}, ${machine.simd[0].replace(' VNNI', '')}, ${machine.cores} cores`
-    const own = Object.entries(versions).filter(([name]) => !minorPackages.includes(name))
-    const facts = [...own.map((each) => each.join(' ')), ...(commit ? [`commit ${commit}`] : []), `load ${load.toFixed(1)}`]
-    return `${signs[index]}[${processor}](/${path}) (${facts.join(', ')})`
-  })
-  const { benchmark } = files[0]
-  // If only a part of a benchmark has run, its report has the name of that file.
-  const names = distinct(files.map(({ name }) => name))
-  const command = `tutti bench ${names.length === 1 ? names[0] : benchmark}`
-  return {
-    caption: `[\`${command}\`](/benchmarks/${benchmark}/README.md) on ${machines.join('; ')}.`,
-    mark: (row) => signs[files.indexOf(row.report)],
-  }
+/** Names the command, the machine and the versions of a table. @throws if its rows come from several runs */
+export function captionOf(rows) {
+  const [{ benchmark, name, machine, versions, commit, load, path }, other] = distinct(rows.map((row) => row.report))
+  if (other) throw new Error(`docs-measured: a table mixes ${path} and ${other.path} (use byRun)`)
+  const processor = `${machine.cpu.replaceAll(/\(R\)|Processor @ /g, '')}, ${machine.simd[0].replace(' VNNI', '')}, ${machine.cores} cores`
+  const own = Object.entries(versions).filter(([each]) => !minorPackages.includes(each))
+  const facts = [...own.map((each) => each.join(' ')), ...(commit ? [`commit ${commit}`] : []), `load ${load.toFixed(1)}`]
+  return `[\`tutti bench ${name}\`](/benchmarks/${benchmark}/README.md) on [${processor}](/${path}) (${facts.join(', ')}).`
 }
 
-/** A caption and a {@link comparison} for each result file, so that no table mixes runs. */
-export function comparisonsByRun(rows, options) {
+/** A caption and a table for each result file. */
+export function byRun(rows, tableOf) {
   return distinct(rows.map((row) => row.report)).flatMap((report) => {
     const own = rows.filter((row) => row.report === report)
-    return [sourceOf(own).caption, comparison(own, options)]
+    return [captionOf(own), tableOf(own)]
   })
 }
+
+export const comparisonsByRun = (rows, options) => byRun(rows, (own) => comparison(own, options))
 
 /** One line for each row. A unit or baseline that all rows share moves to the head. */
 export function comparison(rows, { label = (row) => row.case, ours = 'tutti', more = {} } = {}) {
@@ -89,20 +77,20 @@ export function comparison(rows, { label = (row) => row.case, ours = 'tutti', mo
 export const bothSides = (row) => (row === undefined ? ['', ''] : [`${number(row.ours)} / ${number(row.peer)}`, ratio(row)])
 
 /** One line for each case, with its times in ms on one and on two threads. */
-export function threadComparison(rows, { label = titleOf, source = sourceOf(rows), more = {} } = {}) {
-  const lines = threadPairs(rows).map(([one, two]) => {
-    // If the two halves come from different files, each half has its own sign.
-    const isMixed = two !== undefined && two.report !== one.report
-    const half = (row) => bothSides(row).map((cell, index) => (isMixed && index === 0 ? cell + source.mark(row) : cell))
-    return [label(one) + (isMixed ? '' : source.mark(one)), ...half(one), ...half(two), ...Object.values(more).map((cell) => cell(one))]
-  })
+export function threadComparison(rows, { label = titleOf, more = {} } = {}) {
+  const lines = threadPairs(rows).map(([one, two]) => [
+    label(one),
+    ...bothSides(one),
+    ...bothSides(two),
+    ...Object.values(more).map((cell) => cell(one)),
+  ])
   return table(['Case', '1 thread, ms', 'Ratio', '2 threads, ms', 'Ratio', ...Object.keys(more)], lines)
 }
 
 /** One line for each group of rows. @param groups - The rows of each group, by its title */
-export function groupComparison(groups, source) {
+export function groupComparison(groups) {
   const lines = Object.entries(groups).map(([title, rows]) => [
-    title + distinct(rows.map(source.mark)).join(''),
+    title,
     range(rows),
     medianRatio(rows),
     `${slower(rows).length} of ${rows.length}`,

@@ -1,6 +1,8 @@
 // The blocks of docs/measured.md about one worker that trains or runs a network.
 import {
   bothSides,
+  byRun,
+  captionOf,
   comparison,
   comparisonsByRun,
   factor,
@@ -8,7 +10,6 @@ import {
   medianRatio,
   number,
   range,
-  sourceOf,
   table,
   threadComparison,
 } from './format.mjs'
@@ -21,7 +22,7 @@ export function models() {
     return { mean: factor(mean.ratio), median: medianRatio(select(rows, new RegExp(`, ${threads} thr`))) }
   })
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     threadComparison(rows, { more: { Share: (row) => fromNote(row, /^(\d+ %)/)[0] } }),
     `The medians are ${one.median} on one thread and ${two.median} on two. The geometric means are ${one.mean} and ${two.mean}.`,
   ]
@@ -29,7 +30,7 @@ export function models() {
 
 export function compiledModels() {
   const rows = select(results.models, /; torch\.compile/)
-  return [sourceOf(rows).caption, threadComparison(rows)]
+  return [captionOf(rows), threadComparison(rows)]
 }
 
 export function otherModels() {
@@ -44,20 +45,19 @@ export function otherModels() {
     'steps against TensorFlow.js (Wasm)': select(xeon, /tfjs/),
     'eight stages against the whole model': select(xeon, /with oneDNN.*uncut/),
   }
-  const source = sourceOf(Object.values(groups).flat())
-  return [source.caption, groupComparison(groups, source)]
+  return [captionOf(xeon), groupComparison(groups)]
 }
 
 export function importedModels() {
   const rows = results.modelsImported
-  return [sourceOf(rows).caption, threadComparison(rows, { label: (row) => titleOf(row).replace('imported ', '') })]
+  return [captionOf(rows), threadComparison(rows, { label: (row) => titleOf(row).replace('imported ', '') })]
 }
 
 export function precision() {
   const steps = select(results.precision, /^a step of (mlp-4x1024|transformer|resnet-20|lenet-5|mlp-4-64)/)
   const scores = select(results.precision, /\d steps/)
   return [
-    sourceOf(steps).caption,
+    captionOf(steps),
     comparison(steps, { ours: 'bfloat16', label: (row) => row.case.replace('a step of ', '') }),
     `After ${scores.length} short trainings, the ratios of the mean scores are ${range(scores)}.`,
   ]
@@ -69,7 +69,7 @@ export function device() {
     first.case,
     ...results.device.filter((row) => row.case === first.case).map(cell),
   ])
-  return [sourceOf(results.device).caption, table(['tutti / JAX', 'Kernels', 'Planned memory, MiB', 'Compiling, s CPU'], lines)]
+  return [captionOf(results.device), table(['tutti / JAX', 'Kernels', 'Planned memory, MiB', 'Compiling, s CPU'], lines)]
 }
 
 export function pretrained() {
@@ -81,7 +81,7 @@ export function pretrained() {
   const label = (row) =>
     row.case.replace(/from the start of the process to the | and its tokenizer| after one epoch|tokens per second of /, '')
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     table(['Against PyTorch', 'Step, s CPU', 'Ratio', 'Memory, MiB', 'Ratio'], steps),
     comparison(select(rows, /; (transformers|all parameters)$/), { label }),
   ]
@@ -92,7 +92,7 @@ export function languageModel() {
 }
 
 export function translation() {
-  return [sourceOf(results.translation).caption, comparison(results.translation)]
+  return [captionOf(results.translation), comparison(results.translation)]
 }
 
 export function splitModel() {
@@ -101,19 +101,18 @@ export function splitModel() {
 }
 
 export function accuracy() {
-  const { caption, mark } = sourceOf(results.accuracy)
-  const lines = results.accuracy.map((row) => [row.case.split(',')[0] + mark(row), row.unit, number(row.ours, 4), number(row.peer, 4)])
-  return [caption, table(['Workload', 'Score', 'tutti', 'PyTorch'], lines)]
+  const line = (row) => [row.case.split(',')[0], row.unit, number(row.ours, 4), number(row.peer, 4)]
+  return byRun(results.accuracy, (rows) => table(['Workload', 'Score', 'tutti', 'PyTorch'], rows.map(line)))
 }
 
 export function predict() {
-  return [sourceOf(results.predict).caption, comparison(results.predict)]
+  return [captionOf(results.predict), comparison(results.predict)]
 }
 
 export function start() {
   const rows = select(results.start, /^import|2 .*tiny network|from building/)
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(rows, { label: (row) => row.case.replace(', from building the model', '') }),
     `\`npm start\` takes ${number(only(results.start, /^npm start/).ours)} s from the clone to the report.`,
   ]
@@ -122,7 +121,7 @@ export function start() {
 export function startOnHosts() {
   const rows = results.start.filter(({ report }) => report.path.includes('/hosts-'))
   const problems = select(rows, /^report of/).map((row) => [row.case.replace('report of ', ''), number(row.ours, 2)])
-  return [sourceOf(rows).caption, comparison(select(rows, /^first step/)), table(['Problem', 'Reported after, s'], problems)]
+  return [captionOf(rows), comparison(select(rows, /^first step/)), table(['Problem', 'Reported after, s'], problems)]
 }
 
 export function step() {

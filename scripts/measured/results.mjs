@@ -9,14 +9,6 @@ function read(benchmark, file) {
   return rows.map((row) => ({ ...row, report }))
 }
 
-const isSameCase = (a, b) => a.case === b.case && a.unit === b.unit && a.peerName === b.peerName
-
-/** The rows of several files. The files have no dates, so list the newest first: its rows replace those of the same case. */
-function newestOf(benchmark, ...files) {
-  const all = files.flatMap((file) => read(benchmark, file))
-  return all.filter((row) => all.find((other) => isSameCase(row, other)) === row)
-}
-
 /** The rows of all files of a benchmark whose parts are measured separately. */
 function allOf(benchmark) {
   const folder = at(`benchmarks/${benchmark}/results`)
@@ -28,7 +20,7 @@ const isLanguageModel = (row) => row.case.includes('SmolLM2')
 
 /** Add each new result file here. */
 export const results = {
-  accuracy: newestOf('accuracy', 'epyc-avx2', 'cascade-lake'),
+  accuracy: allOf('accuracy'),
   allreduce: read('allreduce', 'epyc-avx2'),
   applications: allOf('applications'),
   auto: read('plan', 'auto-skylake'),

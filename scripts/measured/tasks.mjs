@@ -1,5 +1,5 @@
 // The blocks of docs/measured.md about time series, streams, agents, MapReduce and files.
-import { bothSides, comparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
+import { bothSides, captionOf, comparison, number, percent, range, ratio, table } from './format.mjs'
 import { fromNote, only, results, select } from './results.mjs'
 
 export function forecastM3() {
@@ -9,7 +9,7 @@ export function forecastM3() {
     return [`${mase.case}, ${mase.note}`, bothSides(mase)[0], shares, ...bothSides(time)]
   })
   const head = ['Group', 'MASE, tutti / AutoETS', 'Inside the 80 % interval', 'Seconds', 'Ratio of times']
-  return [sourceOf(results.forecastM3).caption, table(head, lines)]
+  return [captionOf(results.forecastM3), table(head, lines)]
 }
 
 export function forecast() {
@@ -18,7 +18,7 @@ export function forecast() {
     return [naive.case, number(naive.ours), ratio(naive), ratio(ets), `${percent(covered.ours / 100)} / ${percent(covered.peer / 100)}`]
   })
   const head = ['Series', 'MAE', 'Against seasonal naive', 'Against AutoETS', 'Inside the 80 % interval, tutti / AutoETS']
-  return [sourceOf(results.forecast).caption, table(head, lines)]
+  return [captionOf(results.forecast), table(head, lines)]
 }
 
 export function streams() {
@@ -29,7 +29,7 @@ export function streams() {
   }
   const memory = only(results.streams, /^memory/)
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(rows, { more: { Score: score } }),
     `tutti needs ${number(memory.ours)} ${memory.unit} for ${memory.case.replace('memory of ', '')}, and river ${number(memory.peer)} ${memory.unit} for a shorter stream.`,
   ]
@@ -43,7 +43,7 @@ export function mapReduce() {
     return [name, Math.round(start.ours), copies(small), copies(large), Math.round(fixed.ours), further.ours.toFixed(1)]
   })
   const head = ['Case', 'Start, MB', 'Copies, small', 'Copies, large', 'Fixed, MB', 'Copies of each further row']
-  return [sourceOf(results.mapReduce).caption, table(head, lines)]
+  return [captionOf(results.mapReduce), table(head, lines)]
 }
 
 export function rl() {
@@ -58,7 +58,7 @@ export function rl() {
     .filter(({ side }) => side !== 'within')
     .map(({ row, side }) => `${side} it in ${row.case.split(' ').at(-1)} (${number(row.ours, 2)} / ${number(row.peer, 2)})`)
   return [
-    sourceOf(results.rl).caption,
+    captionOf(results.rl),
     table(['Steps per second', 'Against a plain PyTorch loop', 'Ratio', 'Against Stable-Baselines3', 'Ratio'], rates),
     `PPO and A2C need ${range(needed)} times as many steps to solve CartPole. At these rates, they solve it ${range(select(results.rl, /; s; /))} times as fast. ` +
       `The score of DQN is within the interval of the plain loop in ${games.length - outside.length} of ${games.length} MinAtar games, ${outside.join(', and ')}.`,
@@ -69,7 +69,7 @@ export function data() {
   const rows = select(results.data, /rows\/s; pandas$/)
   const memory = (row) => only(results.data, new RegExp(`^${row.case}; MiB`))
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(rows, { more: { 'Memory, MiB': (row) => bothSides(memory(row))[0] } }),
     'Above, pandas returns columns. Below, it also sorts and numbers the categories, and builds float32 rows, as tutti does.',
     comparison(select(results.data, /pandas and NumPy/), { label: (row) => row.case.split(';')[0] }),
@@ -82,7 +82,7 @@ export function size() {
     const cells = (row) => (row.peer === null ? [number(row.ours), ''] : bothSides(row))
     return [time.case, time.peer === null ? 'too large' : time.peerName, ...cells(time), ...cells(memory)]
   })
-  return [sourceOf(results.size).caption, table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
+  return [captionOf(results.size), table(['Case', 'Baseline', 'Time, s', 'Ratio', 'Memory, MiB', 'Ratio'], lines)]
 }
 
 export function applications() {
@@ -91,5 +91,5 @@ export function applications() {
     const [dataset, seconds] = fromNote(row, /^(.*), (\d+) s$/)
     return [row.case, dataset, `${row.unit} ${row.ours.toFixed(3)}`, seconds]
   })
-  return [sourceOf(rows).caption, table(['Task', 'Dataset', 'Score', 'Whole command, s'], lines)]
+  return [captionOf(rows), table(['Task', 'Dataset', 'Score', 'Whole command, s'], lines)]
 }

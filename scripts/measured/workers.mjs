@@ -1,10 +1,9 @@
 // The blocks of docs/measured.md about several workers.
-import { bothSides, comparison, factor, groupComparison, number, percent, range, ratio, sourceOf, table } from './format.mjs'
+import { bothSides, captionOf, comparison, factor, groupComparison, number, percent, range, ratio, table } from './format.mjs'
 import { only, results, select } from './results.mjs'
 
 export function systems() {
   const rows = results.systems
-  const source = sourceOf(rows)
   const inPyTorch = select(rows, /, 2 .*; (?!solo)[^;]*$/)
   const lines = select(inPyTorch, /threads|^bsp/).map((row) => {
     const solo = rows.find((other) => other.case === row.case && other.peerName === 'solo')
@@ -22,10 +21,10 @@ export function systems() {
     'of these, compressed gradients': select(others, /^(natc|qsgd|tern|sign|topk|bidir),/),
   }
   return [
-    source.caption,
+    captionOf(rows),
     table(['System', 'Against `solo`, ms', 'Ratio', 'Against PyTorch, ms', 'Ratio', 'Strategy'], lines),
     'More cases against `solo`:',
-    groupComparison(groups, source),
+    groupComparison(groups),
   ]
 }
 
@@ -54,7 +53,7 @@ export function secondWorker() {
   const meanShare = (part) => jobs.reduce((sum, job) => sum + find(job, part).ours / 100, 0) / jobs.length
   const queued = meanShare('without a core')
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     table(['Job', 'One worker, s', ...sides, '2 threads, fastest rounds'], speedUps),
     `The geometric means are ${factor(threads)} on threads, ${factor(mpi)} with MPI, and ${factor(apart)} for independent processes. ` +
       `The fastest rounds give ${factor(fastest[0])}, ${factor(fastest[1])} and ${factor(fastest[2])}.`,
@@ -67,13 +66,13 @@ export function secondWorker() {
 
 export function boostingOnHosts() {
   const rows = results.boostingOnHosts
-  return [sourceOf(rows).caption, comparison(rows, { ours: 'tutti on two hosts' })]
+  return [captionOf(rows), comparison(rows, { ours: 'tutti on two hosts' })]
 }
 
 export function autoOnHosts() {
   const rows = select(results.auto, /: auto takes/)
   const seconds = (row) => number(only(results.auto, new RegExp(`^${row.case.split(':')[0]}: choosing`)).ours)
-  return [sourceOf(rows).caption, comparison(rows, { ours: 'Choice', more: { 'Choosing, s': seconds } })]
+  return [captionOf(rows), comparison(rows, { ours: 'Choice', more: { 'Choosing, s': seconds } })]
 }
 
 export function mpiLosses() {
@@ -90,7 +89,7 @@ export function scaling() {
   const rows = select(results.scaling, /^2 workers on \w+; samples/)
   const computing = only(results.scaling, /on threads; % of/)
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(rows),
     `Even threads that only synchronise at a barrier wait for ${percent(1 - computing.peer / 100)} of the time. ` +
       `Summing the gradients takes another ${percent((computing.peer - computing.ours) / 100)}.`,
@@ -102,7 +101,7 @@ export function faults() {
   const repeated = (row) => only(rows, new RegExp(row.case.replace('next step', 'repeated steps'))).ours
   const shares = select(rows, /^saving/).map((row) => `${number(row.ours, 2)} % with \`${row.case.replace('saving, ', '')}\``)
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(select(rows, /^next step/), { more: { 'Repeated steps': repeated } }),
     'Systems with replicas save from memory after a fault. This table compares them with runs that cannot restart:',
     comparison(select(rows, /^no fault/)),
@@ -116,7 +115,7 @@ export function sites() {
     .filter((row) => row.unit.startsWith('%'))
     .map((row) => [row.case, row.unit, row.ours.toFixed(2), `${row.peerName}: ${row.peer.toFixed(2)}`])
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     table(['Case', 'Unit', 'tutti', 'Baseline'], scores),
     `At a round trip of 30 ms, 100 boosted trees take ${number(only(rows, /round trip/).ours)} s. A round of federated averaging between three sites costs:`,
     comparison(select(rows, /^a round/)),
@@ -127,7 +126,7 @@ export function serve() {
   const rows = results.serve
   const sizes = select(rows, /^logistic.*; MiB/).map((row) => number(row.ours))
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(select(rows, /requests\/s/)),
     `With logistic regression, the server has ${sizes[0]} MiB after 20,000 requests, ${sizes[1]} MiB after 120,000, and ${sizes[2]} MiB after 220,000.`,
   ]
@@ -136,7 +135,7 @@ export function serve() {
 export function busy() {
   const [one, mpi] = [/one worker/, /MPI/].map((pattern) => range(select(results.busy, pattern)))
   return [
-    sourceOf(results.busy).caption,
+    captionOf(results.busy),
     `If another program keeps all cores busy, two threads train a tiny network at ${one} times the speed of one worker, which never waits. ` +
       `They reach ${mpi} times the speed of two MPI processes.`,
   ]
@@ -146,7 +145,7 @@ export function allreduce() {
   const rows = select(results.allreduce, /; (each rank|MPI_Allreduce)/)
   const [ours, bare] = [/MPI processes.*a loop/, /a bare call/].map((pattern) => only(results.allreduce, pattern))
   return [
-    sourceOf(rows).caption,
+    captionOf(rows),
     comparison(rows.map((row) => ({ ...row, peerName: row.peerName.startsWith('MPI') ? 'C' : 'a copy' }))),
     `Within the same MPI processes, a small call takes ${number(ours.ours - ours.peer, 1)} µs longer than from C. ` +
       `The call from JavaScript costs ${number(bare.ours - bare.peer, 1)} µs of that. The rest pays for checks, counters and timeouts.`,
