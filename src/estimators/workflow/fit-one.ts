@@ -1,5 +1,6 @@
 import { resumesLegacyPreparation } from '../../run/launch/same-rows.ts'
 import { ConfigError } from '../../base/errors.ts'
+import { giveBackMemory } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
 import { preparationFor } from '../preparation-for.ts'
@@ -49,6 +50,8 @@ export async function fitOne(
       )
     })
     seconds = (performance.now() - started) / 1000
+    // No later fit has this size, and the scoring would add to the announced peak.
+    giveBackMemory()
     folder?.saveFit(complete(pipeline), seconds)
   }
   // Only a fit on rows that are not in memory takes long enough to need checkpoints of its own.

@@ -1,5 +1,6 @@
 import { withListeners } from '../../base/callbacks.ts'
 import type { ErrorJSON } from '../../base/errors.ts'
+import { giveBackMemory } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
 import { warn } from '../../base/warn.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
@@ -40,6 +41,8 @@ export async function runJob<Plan extends JobPlan>(
     const ended = await attempts.run()
     recorder.lock?.lost.throwIfAborted()
     const { plan, isInterrupted } = attempts
+    // The limit also holds for the work after the run, such as scoring.
+    if (plan.described.spread.memory !== undefined) giveBackMemory()
     const diverged = divergence(ended)
     const models = modelsOf?.(ended.results, (diverged ?? ended.error) !== undefined, plan) ?? {}
     const error = ended.error && attempts.withAdvice(ended.error)
