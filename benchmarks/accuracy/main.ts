@@ -15,7 +15,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   for (const { id, kind, target, defaultSystems } of Object.values(workloads)) {
     // Federated workloads need their own systems.
     if (kind !== 'deep' || target === undefined || defaultSystems[0] !== 'solo' || only?.includes(id) === false) continue
-    yield await measure(id, target.value, context)
+    yield context.kept.find((row) => row.case.startsWith(`${id},`)) ?? (await measure(id, target.value, context))
   }
 }
 

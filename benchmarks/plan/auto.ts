@@ -27,21 +27,26 @@ const choosable = Object.values(systems).filter((each) => each.kind === 'deep' &
 
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   for (const [name, situation] of Object.entries(situations).filter(([title]) => wanted.test(title))) {
-    context.log(name)
-    const [auto, ...runs] = (await runsIn(situation, context)) as [Run, ...Run[]]
-    context.log(auto.choice!.reason)
-    const steps = groupBy([auto, ...runs], ({ system }) => system).map((own) => {
-      const times = own.map(({ stepSeconds }) => 1000 * stepSeconds)
-      return { system: own[0].system, ms: median(times), spread: relativeSpread(times), fits: own.every((each) => fits(each, situation)) }
-    })
-    const chosen = steps[0]!
-    if (!chosen.fits) throw new Error(`${name}: ${chosen.system} exceeds the memory of a host`)
-    const best = steps.sort((a, b) => a.ms - b.ms).find((each) => each.fits)!
-    const against = { peer: best.ms, peerName: `the best, ${best.system}`, ratio: best.ms / chosen.ms, spread: chosen.spread }
-    yield { case: `${name}: auto takes ${chosen.system}`, unit: 'ms a step', ours: chosen.ms, ...against }
-    yield figure(`${name}: choosing`, 's', auto.choice!.seconds)
-    for (const each of steps) yield figure(`${name}: ${each.system}${each.fits ? '' : ', above the memory'}`, 'ms a step', each.ms)
+    const kept = context.kept.filter((row) => row.case.startsWith(`${name}:`))
+    yield* kept.length > 0 ? kept : measure(name, situation, context)
   }
+}
+
+async function* measure(name: string, situation: Situation, context: BenchContext): AsyncGenerator<BenchRow> {
+  context.log(name)
+  const [auto, ...runs] = (await runsIn(situation, context)) as [Run, ...Run[]]
+  context.log(auto.choice!.reason)
+  const steps = groupBy([auto, ...runs], ({ system }) => system).map((own) => {
+    const times = own.map(({ stepSeconds }) => 1000 * stepSeconds)
+    return { system: own[0].system, ms: median(times), spread: relativeSpread(times), fits: own.every((each) => fits(each, situation)) }
+  })
+  const chosen = steps[0]!
+  if (!chosen.fits) throw new Error(`${name}: ${chosen.system} exceeds the memory of a host`)
+  const best = steps.sort((a, b) => a.ms - b.ms).find((each) => each.fits)!
+  const against = { peer: best.ms, peerName: `the best, ${best.system}`, ratio: best.ms / chosen.ms, spread: chosen.spread }
+  yield { case: `${name}: auto takes ${chosen.system}`, unit: 'ms a step', ours: chosen.ms, ...against }
+  yield figure(`${name}: choosing`, 's', auto.choice!.seconds)
+  for (const each of steps) yield figure(`${name}: ${each.system}${each.fits ? '' : ', above the memory'}`, 'ms a step', each.ms)
 }
 
 function fits({ peakBytes }: Run, { hosts }: Situation): boolean {

@@ -31,7 +31,7 @@ export const addBench: AddCommand = (program, { output }) => {
     .description(
       'Runs benchmarks/NAME/main.ts from the working directory or from this clone. Rounds of tutti and of the baseline alternate. The ratio is the ' +
         'median over the rounds; above 1, tutti is better. Without a name, lists the benchmarks. After Ctrl-C, the next call ' +
-        'measures only the missing rows.',
+        'of most benchmarks measures only the missing rows.',
     )
     .addArgument(pathArgument('input', '[name]', 'a folder of benchmarks/, or the path of a benchmark file'))
     .option('--rounds <n>', 'rounds per case, at least 3 (default: set by the benchmark)', integerIn({ min: 3 }))
