@@ -27,6 +27,29 @@ export function* manyLayers(env: RankEnvironment<ChecksJob>, failures: Failures)
   for (const [at, data] of layers.entries()) expect(failures, `layer ${at}`, data, (i) => folded('sum', comm.size, i))
 }
 
+/** Sums of different groups may start in any order, so those of one group must not wait for those of another. */
+export function* crossedGroups(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
+  const { comm } = env
+  const groups = []
+  for (let at = 0; at < 2; at++) {
+    const request = comm.startSplit(0, comm.rank)
+    yield request
+    groups.push(request.communicator)
+  }
+  const sums = (comm.rank % 2 === 0 ? groups : groups.toReversed()).flatMap((group) =>
+    Array.from({ length: 3 }, () => {
+      const data = new Float32Array(8)
+      fill(data, comm.rank)
+      return { data, request: group.start({ kind: 'allReduce', data, op: 'sum' }) }
+    }),
+  )
+  for (const { data, request } of sums) {
+    yield request
+    expect(failures, 'sums of crossed groups', data, (i) => folded('sum', comm.size, i))
+  }
+  for (const group of groups) group.close()
+}
+
 /** Messages with one tag arrive in the order in which they were started, however many are in flight. */
 export function* inOrder(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
   const { comm } = env

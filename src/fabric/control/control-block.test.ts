@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Segment } from '../../base/memory/segment.ts'
 import { ControlBlock } from './control-block.ts'
-import { controlLayout } from './control-layout.ts'
+import { controlLayout, maxGroups } from './control-layout.ts'
 import { Lane } from './lane.ts'
 
 function block(numLanes: number): ControlBlock {
@@ -21,7 +21,8 @@ describe('control block', () => {
       const layout = controlLayout(numLanes)
       const starts = [layout.lane(0), layout.group(0)]
       for (let index = 0; index < numLanes; index++) starts.push(layout.waiting(index, 0), layout.mailbox(index))
-      for (let index = 0; index < numLanes; index++) starts.push(layout.exchange(index), layout.scratch(index))
+      for (let index = 0; index < numLanes; index++)
+        starts.push(layout.exchange(index), layout.copies(index, maxGroups - 1), layout.scratch(index))
       expect(starts).toEqual([...starts].sort((a, b) => a - b))
       expect(starts.every((start) => start % 64 === 0)).toBe(true)
       expect(layout.scratch(numLanes - 1)).toBeLessThan(layout.sizeBytes)

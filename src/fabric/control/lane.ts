@@ -4,7 +4,6 @@ import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { Workspace } from '../collectives/link.ts'
 import { type Parker, Progress, ranksText, timeoutError, type WaitSubject } from '../core/progress.ts'
 import type { ControlBlock } from './control-block.ts'
-import { Copies } from './copies.ts'
 import { head, lane as word, laneState, numPieces, pieceBytes } from './control-layout.ts'
 import { Polling, pollsPerOffer } from './polling.ts'
 import { upTo } from '../../base/up-to.ts'
@@ -28,7 +27,6 @@ export class Lane implements Parker, Workspace {
   readonly control: ControlBlock
   readonly progress: Progress
   readonly pieceBytes = pieceBytes
-  readonly copies: Copies
   readonly #polling: Polling
   readonly #reads: number
   #pollCounters: ((...values: number[]) => number) | undefined
@@ -49,7 +47,6 @@ export class Lane implements Parker, Workspace {
     this.control = control
     this.index = index
     this.#placement = placement
-    this.copies = new Copies(control, index)
     this.#words = control.words
     this.#at = control.layout.lane(index) / 4
     this.#decides = options.decides

@@ -1,32 +1,31 @@
 import { type DType, dtypeOf, type NumericArray } from '../../base/memory/dtype.ts'
-import type { ControlBlock } from './control-block.ts'
-import { copyBytes, numCopies } from './control-layout.ts'
-
-/** Reports whether all ranks have finished the collective with a given number. */
-export interface Reader {
-  hasEnded(number: number): boolean
-}
+import type { ControlBlock } from '../control/control-block.ts'
+import { copyBytes, numCopies } from '../control/control-layout.ts'
+import type { Lane } from '../control/lane.ts'
 
 /**
- * Copies of the small arrays that a thread passes to collectives. The other ranks read the copy, so this rank does not have to wait for them before
- * its program may change the array. There are two places. A place is used again once all ranks are done with the collective that used it.
+ * Copies of the small arrays that a thread passes to the collectives of one group. The other ranks read the copy, so this rank does not have to
+ * wait for them before its program may change the array. There are two places. A place is used again once all ranks are done with it.
  *
- * Collectives get the places in the order of their start. If later ones could overtake, two ranks might fill their places with different
- * collectives, and wait for each other for ever.
+ * Two ranks that filled their places with different collectives would wait for each other for ever. So the collectives get the places in the
+ * order of their start. Each group has its own places, because ranks may start those of different groups in any order.
  */
 export class Copies {
   readonly #control: ControlBlock
   readonly #at: number
-  readonly #readers: (Reader | undefined)[] = []
+  readonly #hasEnded: (number: number) => boolean
+  /** The collective that used each place last. */
   readonly #numbers: number[] = []
   /** Kept by dtype and length, because a training step passes the same lengths each time. */
   readonly #views: Partial<Record<DType, Map<number, NumericArray>>> = {}
   #added = 0
   #nextTurn = 0
 
-  constructor(control: ControlBlock, lane: number) {
+  /** @param hasEnded - Whether all ranks have finished the collective with a given number */
+  constructor({ control, index }: Lane, group: number, hasEnded: (number: number) => boolean) {
     this.#control = control
-    this.#at = control.byteOffset + control.layout.copies(lane)
+    this.#at = control.byteOffset + control.layout.copies(index, group)
+    this.#hasEnded = hasEnded
   }
 
   /** Joins the queue for a place. The caller must call `add` once {@link isFreeFor} its turn. */
@@ -37,15 +36,14 @@ export class Copies {
   /** Without a turn, a place is free only if the queue is empty. */
   isFreeFor(turn = this.#nextTurn): boolean {
     if (turn !== this.#added) return false
-    const place = turn % numCopies
-    return this.#readers[place]?.hasEnded(this.#numbers[place] as number) ?? true
+    const last = this.#numbers[turn % numCopies]
+    return last === undefined || this.#hasEnded(last)
   }
 
-  /** Copies `data` for the collective `number` of `reader`. @returns the byte offset of the copy in the segment */
-  add(data: NumericArray, reader: Reader, number: number): number {
+  /** Copies `data` for the collective `number`. @returns the byte offset of the copy in the segment */
+  add(data: NumericArray, number: number): number {
     const place = this.#added++ % numCopies
     this.#nextTurn = Math.max(this.#nextTurn, this.#added)
-    this.#readers[place] = reader
     this.#numbers[place] = number
     const view = this.#view(dtypeOf(data), data.length, place)
     view.set(data as never)
