@@ -207,5 +207,5 @@ function stepText(
   const rate = rows !== '' && simulated ? `${rows} (simulated)` : rows
   const lag = acting?.policyLag === undefined ? '' : `, policy lag ${formatNumber(acting.policyLag)}`
   // A run with differential privacy reports no loss.
-  return `${Number.isNaN(loss) ? `no ${scoreName}` : `${scoreName} ${formatMetric(scoreName, loss)}`}${rate}${lag}`
+  return `${Number.isNaN(loss) ? `${scoreName} unknown` : `${scoreName} ${formatMetric(scoreName, loss)}`}${rate}${lag}`
 }
