@@ -43,6 +43,9 @@ const doubtText = (warnings: readonly Warning[]): string =>
 /** This is about the 97.5 % quantile of Student's distribution. */
 const clearLead = (size: number): number => 1.96 + 3 / size
 
+/** Noise below half the standard error of an accuracy hardly widens its interval, so a larger epsilon would not help. */
+const slightNoise = (errorShare: number, size: number): number => Math.sqrt((errorShare * (1 - errorShare)) / size) / 2
+
 /** Like {@link verdictOf}, for any score of `size` independent observations. */
 export function verdictByLead(
   { text, own, baseline }: ReturnType<typeof comparison>,
@@ -65,7 +68,7 @@ export function verdictOf(scores: Scores, sample: PredictedSample, warnings: rea
   const doubt = doubtText(warnings)
   const verdict = (code: Verdict['code'], more: string): Verdict => ({ code, headline: headlines[code], text: text + more })
   const clear = clearLead(size)
-  if (noise && (Math.abs(lead) <= clear || noise.deviation > mostNoise))
+  if (noise && ((Math.abs(lead) <= clear && noise.deviation > slightNoise(own, size)) || noise.deviation > mostNoise))
     return untested(`${text} They are too uncertain for a verdict. For a clearer score, raise epsilon, or hold out more rows.`)
   const isSlight = own > (1 - slightGain) * baseline
   // R² compares with the mean of the scored rows, so its interval can reach 0 although the lead is clear.

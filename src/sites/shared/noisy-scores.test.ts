@@ -63,6 +63,16 @@ describe('a score with noise', slow, () => {
     expect(count('better', trials(5, 0.8))).toBeGreaterThanOrEqual(190)
   })
 
+  it('is no better than the baseline if the noise is too small to hide a lead', () => {
+    const scores = noisyScores(
+      { classes, epsilon: 3, heldOut: 2 },
+      [9000, 36_000, 6840, 31_680, 4320, 7920, 0, 1080, 0],
+      [3000, 3000, 3000],
+    )
+    expect([scores.accuracy, scores.baseline.accuracy]).toEqual([0.88, 0.88])
+    expect(verdictOf(scores, noSample, []).code).toBe('no-better')
+  })
+
   it('has whole counts that agree with its rows and its accuracy', () => {
     for (const { cells, support, hits, rows, accuracy } of trials(1, 0.8, 3)) {
       expect(cells.every((cell) => Number.isInteger(cell.rows) && cell.rows > 0)).toBe(true)
