@@ -19,7 +19,7 @@ describe('with differential privacy', slow, () => {
   const ledger = () => JSON.parse(readFileSync(join(now.sites.local.sites[0].dir, 'ledger.json'), 'utf8'))
 
   it('needs the ranges of the columns from the owners', async () => {
-    await expect(table(1)).rejects.toThrow(/refuses: its rules have no range for the column age/)
+    await expect(table(1)).rejects.toThrow(/refuses: its rules have no range for age, weight, .*stroke /)
     for (const rank of [0, 1, 2]) now.sites.rules(rank, ({ tables }) => Object.assign(tables.patients, { ranges }))
   })
 
@@ -31,7 +31,7 @@ describe('with differential privacy', slow, () => {
     const { privacy } = first.estimator_.run_.summary
     expect(privacy).toMatchObject({ epsilon: expect.closeTo(2, 2), delta: 1e-5, unit: 'row', isSeeded: false })
     const [{ sampleRate, steps }] = ledger()
-    expect(steps).toBe(2 * 5 * Math.ceil(1 / sampleRate))
+    expect([steps, sampleRate]).toEqual([2 * 5 * Math.ceil(1 / sampleRate), expect.closeTo(1 / 16, 2)])
     expect(await (await table(2)).score(first)).toBeGreaterThan(0.6)
   })
 

@@ -1,9 +1,12 @@
 /** The defaults of a training that differ between sites. An option that the user has set always wins. A resumed run of 0.4.0 keeps its own. */
 import { sumOf } from '../../base/sums.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import type { LearningInput } from '../../engine/roles/local-training.ts'
 import { autoBatchSize, mlpDefaults } from '../../estimators/networks/mlp-options.ts'
 import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { optim } from '../../nn/optim.ts'
+import type { FitSpec } from '../../run/fit.ts'
 import { checkpointSpec } from '../../run/options/checkpoint-spec.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import type { OfferedName } from '../shared/offered.ts'
@@ -13,7 +16,7 @@ import type { SiteTable } from './site-table.ts'
  * With differential privacy, each round needs more noise in all the others, so a run is short. Adam divides a step by the size of its
  * noise, so one learning rate suits any epsilon and any table, as long as the number of steps is the same.
  */
-const withNoise = { rounds: 10, stepsPerRound: 16, learningRate: 0.02 } as const
+const withNoise = { rounds: 10, stepsPerRound: 16, learningRate: 0.02, linearRate: 0.1 } as const
 
 /** Whether `resume` has the checkpoint of a run that 0.4.0 has started. */
 export function isLegacyRun(resume: string | undefined): boolean {
@@ -60,4 +63,12 @@ export function estimatorDefaults(table: SiteTable, name: OfferedName, isLegacy:
   // The smaller batch of a site has a noisier gradient, so Adam shortens its steps by this factor.
   const factor = Math.sqrt(effectiveSites(table))
   return { batchSize: batchOfSite(table, autoBatchSize), learningRateInit: Number((factor * mlpDefaults.learningRateInit).toPrecision(2)) }
+}
+
+/** Adapts the training that an estimator has planned. SGD would hardly move a private logistic regression, because its gradients are clipped. */
+export function fitAtSites(table: SiteTable, name: OfferedName, spec: FitSpec, isLegacy: boolean): FitSpec {
+  const { learning }: LearningInput = spec.input ?? {}
+  if (!learning || isLegacy || name !== 'LogisticRegression' || !isPrivate(table)) return spec
+  const optimizer = optim.adam({ learningRate: withNoise.linearRate, weightDecay: learning.optimizer.weightDecay })
+  return { ...spec, input: { learning: { ...learning, optimizer, batchSize: privateBatch(table) } } }
 }

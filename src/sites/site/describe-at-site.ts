@@ -34,6 +34,11 @@ export function describeAtSite(request: RequestFor<'describe'>, { table, rules }
   const used = table.columns.filter((column) => column === target || (wanted.includes(column) && !ignored.includes(column)))
   const common = { leastCount, offersIgnored: ignored.map(Boolean) }
   if (isPrivate) {
+    const missing = used.flatMap(({ name, range }) => (range ? [] : name))
+    refuseUnless(
+      missing.length === 0,
+      `its rules have no range for ${listed(missing)} (for differential privacy, its owner must add each column to ranges)`,
+    )
     const classes = target && declaredWords(target)
     return { ...common, columns: used.map(describeByRules), ...(classes && { classes }) }
   }
@@ -72,7 +77,6 @@ function hasClasses(target: OfferedColumn): boolean {
 /** With differential privacy, nothing may depend on the rows, so the description comes from the rules. */
 function describeByRules(column: OfferedColumn): Described {
   const { name, range } = column
-  refuseUnless(range, `its rules have no range for the column ${name} (for differential privacy, its owner must add it to ranges)`)
   const words = declaredWords(column)
   if (!words) return { name, range: range as [number, number] }
   const [first = 0, last = 0] = words.map((text) => daysOf(text, 'year'))

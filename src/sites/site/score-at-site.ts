@@ -1,6 +1,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { upTo } from '../../base/up-to.ts'
 import { secretRng } from '../../engine/privacy/secret-rng.ts'
+import { LogisticRegression } from '../../estimators/linear/logistic-regression.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { noisyTerm } from '../shared/noisy-scores.ts'
 import { asTokens } from '../shared/pretrained.ts'
@@ -48,9 +49,15 @@ export async function scoreAtSite(request: RequestFor<'score'>, task: Task, { tr
   }
   if (!target) return {}
   const isShared = request.listsSites && epsilon === undefined && (await mayShare(task, sum))
-  const alone = () => predictAlone(own, prepare(table.rowsOf(request, train)), prepare(scored.rows), task)
+  const like = epsilon !== undefined && own instanceof LogisticRegression ? withoutRounds(own) : own
+  const alone = () => predictAlone(like, prepare(table.rowsOf(request, train)), prepare(scored.rows), task)
   const ownScores = await tellOwnScores(task, scored, request.fitsAlone && heldOut > 0 && !texts ? alone : undefined)
   return isShared ? { ownScores } : {}
+}
+
+/** In a private fit, `maxIter` counts the rounds. The usual solver needs more steps. */
+function withoutRounds({ options: { maxIter: _, ...options } }: LogisticRegression): LogisticRegression {
+  return new LogisticRegression(options)
 }
 
 function labelledRows(request: RequestFor<'score'>, table: OwnTable, numbers: Int32Array) {
