@@ -45,7 +45,7 @@ export const results = {
   precision: read('precision', 'epyc-avx512'),
   predict: read('predict', 'epyc-avx2'),
   pretrained: pretrained.filter((row) => !isLanguageModel(row)),
-  rl: read('rl', 'epyc'),
+  rl: read('rl', 'epyc-avx2'),
   scaling: read('scaling', 'skylake'),
   serve: read('serve', 'epyc-avx2'),
   size: read('size', 'epyc-avx2'),

@@ -61,7 +61,7 @@ export function rl() {
     captionOf(results.rl),
     table(['Steps per second', 'Against a plain PyTorch loop', 'Ratio', 'Against Stable-Baselines3', 'Ratio'], rates),
     `PPO and A2C need ${range(needed)} times as many steps to solve CartPole. At these rates, they solve it ${range(select(results.rl, /; s; /))} times as fast. ` +
-      `The score of DQN is within the interval of the plain loop in ${games.length - outside.length} of ${games.length} MinAtar games, ${outside.join(', and ')}.`,
+      `The score of DQN is within the interval of the plain loop in ${games.length - outside.length} of ${games.length} MinAtar games, ${new Intl.ListFormat('en').format(outside)}.`,
   ]
 }
 
