@@ -88,7 +88,7 @@ export function otherJobs() {
 }
 
 export function mixed() {
-  const rows = results.autofitMixed
+  const rows = results.autofit
   const score = (value) => value?.toFixed(3) ?? 'fails'
   const lines = select(rows, /; skrub$/).map(({ case: id, unit, ours, peer }) => {
     const flaml = only(rows, new RegExp(`^${id};.*FLAML$`))
