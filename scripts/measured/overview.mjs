@@ -6,9 +6,8 @@ const ratioOf = (rows, pattern) => factor(only(rows, pattern).ratio)
 const lowest = (rows) => factor(byRatio(rows)[0].ratio)
 const highest = (rows) => factor(byRatio(rows).at(-1).ratio)
 const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).length} of ${rows.length}: down to ${lowest(rows)}`)
-const versionsOf = (rows) => [...new Set(rows.map(({ report }) => report.versions.tutti))].sort().join(', ')
 
-/** Ten lines, each with a task, the cases in which tutti is faster and slower, and the versions that were measured. */
+/** Ten lines, each with a task, and the cases in which tutti is faster and slower. */
 export function summary() {
   const { allreduce, busy, classical, data, models, modelsOnXeon, predict, pretrained, rl, scaling, streams, systems } = results
   const steps = select(models, /2 thr.*ms\/step; PyTorch/)
@@ -23,63 +22,53 @@ export function summary() {
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `on one thread, ${losses(select(models, /1 thr.*ms\/step; PyTorch/))}; without oneDNN, ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}`,
-      versionsOf([...models, ...modelsOnXeon]),
+      `on one thread, ${losses(select(models, /1 thr.*ms\/step; PyTorch/))}; without oneDNN (tutti ${withoutOneDnn[0].report.versions.tutti}), ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}`,
     ],
     [
       '[Fine-tuning](/benchmarks/pretrained/README.md#results), against PyTorch',
       `steps of MiniLM and ResNet-18: ${range(select(pretrained, /^step.*; PyTorch/))}; steps and generation of SmolLM2: ${range(select(results.languageModel, /; (s|s CPU|tokens\/s);/))}`,
       `none, but a frozen MiniLM needs more memory: ${ratioOf(pretrained, /^memory of MiniLM.*frozen/)}`,
-      versionsOf(pretrained),
     ],
     [
       '[Two workers](/benchmarks/scaling/README.md#results), against one',
       `${jobs.length} jobs on threads: up to ${highest(jobs)}, geometric mean ${factor(only(scaling, /^geometric.*threads;/).ours)}`,
       `of these jobs, ${losses(jobs)}; ${slower(twoThreads).length} of ${twoThreads.length} systems on a small MLP: down to ${lowest(twoThreads)}; tiny steps on a busy machine: ${lowest(busy)}`,
-      versionsOf([...scaling, ...systems, ...busy]),
     ],
     [
       '[Communication](/benchmarks/systems/README.md#results)',
       `that MLP, against the same strategy in PyTorch: ${range(select(systems, /, 2 .*; (?!solo)[^;]*$/))}`,
       `a small all-reduce on MPI, against C: ${range(select(allreduce, /^4 KiB, 2 MPI/))}`,
-      versionsOf([...systems, ...allreduce]),
     ],
     [
       '[Estimators](/benchmarks/classical/README.md#results) on one thread, against scikit-learn and others',
       `${faster(estimators).length} of ${estimators.length} comparisons; the median of all is ${medianRatio(estimators)}`,
       losses(estimators),
-      versionsOf(classical),
     ],
     [
       '[Estimators on two threads](/benchmarks/classical/README.md#results), against one',
       `${faster(gains).length} of ${gains.length} cases: up to ${highest(gains)}`,
       `${slower(gains).length} cases: down to ${factor(worstGain.ratio)} (${titleOf(worstGain).split(',')[0]})`,
-      versionsOf(classical),
     ],
     [
       '[One prediction](#one-prediction-predict)',
       `against scikit-learn: ${range(select(predict, /; scikit-learn$/))}; against PyTorch: ${range(select(predict, /; PyTorch$/))}`,
       losses(predict),
-      versionsOf(predict),
     ],
     [
       '[Streams](#streams-streams), against river',
       `rows per second: ${range(select(streams, /; rows a/))}`,
       `none, but it needs more memory: ${ratioOf(streams, /^memory/)}`,
-      versionsOf(streams),
     ],
     [
       '[Agents](/benchmarks/rl/README.md#results), against Stable-Baselines3',
       `steps per second: ${range(select(rl, /steps\/s; Stable/))}`,
       `sample efficiency on CartPole: ${range(select(rl, /; steps; Stable/))}`,
-      versionsOf(rl),
     ],
     [
       '[Reading files](/benchmarks/data/README.md#results), against pandas',
       `CSV: ${range(select(data, /^CSV.*rows\/s/))}`,
       `Parquet, ${slower(parquet).length} of ${parquet.length} files: down to ${lowest(parquet)}`,
-      versionsOf(data),
     ],
   ]
-  return [table(['Task', 'tutti is faster', 'tutti is slower', 'Version'], lines)]
+  return [table(['Task', 'tutti is faster', 'tutti is slower'], lines)]
 }
