@@ -8,13 +8,13 @@ const sessionFolder = /\/ompi\.[^/]+\/(pid|jf)\.\d+$|\/(ompi|prted)\.\d+$/
 
 /**
  * Removes this process's shared-memory file once the other processes have opened it, so that it cannot stay behind after a kill.
- * @returns a function that creates an empty file in its place, because `MPI_Finalize` warns if it is missing
+ * @returns a function that creates a stand-in with the id of the daemon, because `MPI_Finalize` warns if it is missing
  */
 export function unlinkOwnSegment(): () => void {
   const own = [...segmentsOf('/proc/self/maps')].find((path) => path.endsWith(`.${process.env['OMPI_COMM_WORLD_LOCAL_RANK']}`))
   if (own === undefined) return () => {}
   rmSync(own, { force: true })
-  return () => writeFileSync(own, '', { flag: 'wx' })
+  return () => writeFileSync(own, process.env['TUTTI_MPI_DAEMON'] ?? '', { flag: 'wx' })
 }
 
 /** The shared-memory files of Open MPI that a process has mapped. `maps` is the path of its `/proc/PID/maps`. */
@@ -53,13 +53,20 @@ export function endSession(session: number, sparesWorkers = false): void {
   for (const pid of members) ifAlive(() => process.kill(pid, 'SIGKILL'))
   // A rank that was still starting MPI may have created its file meanwhile.
   removeSegments([...known, ...segmentsOf('/proc/self/maps')])
-  const left: string[] = []
+  const left = standInsOf(session)
   // Open MPI 5 has a folder for each mpirun, Open MPI 4 one for each host and user with a folder for each mpirun.
   for (const name of ifAlive(() => readdirSync(tmpdir())) ?? []) {
     if (name === `ompi.${session}`) left.push(join(tmpdir(), name))
     else if (name.startsWith('ompi.')) left.push(join(tmpdir(), name, `pid.${session}`))
   }
   for (const path of left) remove(path)
+}
+
+/** The stand-ins of {@link unlinkOwnSegment} that processes have left, because they were killed in `MPI_Finalize`. */
+function standInsOf(session: number): string[] {
+  const id = String(session)
+  const paths = (ifAlive(() => readdirSync('/dev/shm')) ?? []).flatMap((name) => `/dev/shm/${name}`.match(segment) ?? [])
+  return paths.filter((path) => ifAlive(() => lstatSync(path).size === id.length && readFileSync(path, 'utf8') === id))
 }
 
 /** Cleaning must never throw, and the folders of other accounts have similar names. */

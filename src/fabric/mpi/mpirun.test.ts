@@ -1,7 +1,7 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Mpirun } from './mpirun.ts'
 import { mpirunFlags } from './mpirun-flags.ts'
 
@@ -24,6 +24,22 @@ afterEach(() => {
 })
 
 describe('mpirun', () => {
+  it.runIf(process.platform === 'linux')(
+    'removes the file of a rank that was killed while it left MPI, but not that of another job',
+    async () => {
+      const files = [0, 1].map((job) => `/dev/shm/vader_segment.test.${process.pid}-${job}.0`)
+      onTestFinished(() => {
+        for (const file of files) rmSync(file, { force: true })
+      })
+      script(`printf $$ > ${files[0]}; printf $(($$ + 1)) > ${files[1]}; exit 1`)
+      const mpirun = new Mpirun(options)
+      await mpirun.exited
+      expect(files.map(existsSync)).toEqual([true, true])
+      mpirun.end()
+      expect(files.map(existsSync)).toEqual([false, true])
+    },
+  )
+
   it('forwards all output of ranks to standard error, including unfinished lines', async () => {
     script('printf "from a rank"\nprintf "first line\\nlast words" >&2')
     const errors: string[] = []
