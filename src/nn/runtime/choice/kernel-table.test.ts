@@ -7,7 +7,7 @@ import * as nn from '../../index.ts'
 import { findLibrary } from '../onednn/library.ts'
 import { anchorsOf } from '../onednn/rules/table.ts'
 import { choosePlan } from './choose-plan.ts'
-import { fasterBackend, isPacked } from './kernel-table.ts'
+import { evictedOperands, fasterBackend, isPacked } from './kernel-table.ts'
 
 const folder = tempFolder('table')
 const library = findLibrary()
@@ -28,6 +28,14 @@ describe('the table of kernels', () => {
     expect(choices({ ...square, transposeA: true })).toEqual([true, false, false])
     expect(choices({ ...square, transposeB: true })).toEqual([false, false, false])
     expect(choices({ ...square, transposeB: true, columns: 10_000 })).toEqual([true, true, true])
+  })
+
+  test('copies a weight only if its rows evict each other, and the copy is small and used often', () => {
+    const product = { rows: 256, inner: 1024, columns: 1024, transposeA: false, transposeB: false }
+    expect(evictedOperands(product)).toBe('second')
+    for (const change of [{ columns: 768 }, { rows: 16 }, { rows: 512 }, { inner: 32_000 }, { transposeB: true }])
+      expect(evictedOperands({ ...product, ...change }), JSON.stringify(change)).toBe('none')
+    expect(evictedOperands({ ...product, transposeA: true })).toBe('both')
   })
 
   test.runIf(!('problem' in library) && library.instructions.avx2)('decides without measuring, unless that is requested', async () => {

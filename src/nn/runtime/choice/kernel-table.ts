@@ -56,3 +56,21 @@ function processorName(): string {
 export function isPacked(product: ProductShape, processor = processorName()): boolean {
   return isWideOrSingle(product) || table.find(({ name }) => name.test(processor))?.packs(product) === true
 }
+
+/** oneDNN's AVX2 kernel packs the operands itself if 1 / rows + 1 / columns is below this. */
+const packsItselfBelow = 0.0038
+
+/** A larger weight is not copied, to save memory. */
+const mostCopied = 2 ** 24
+
+/**
+ * The operands that oneDNN's AVX2 kernel reads column by column, so that their rows evict each other from the cache. A copy with longer
+ * rows is then faster. Measured on Zen 3, where the step of a wide network gained up to a quarter.
+ */
+export function evictedOperands({ rows, inner, columns, transposeA, transposeB }: ProductShape): 'none' | 'second' | 'both' {
+  // The gradient of a weight.
+  if (transposeA) return Math.min(rows, columns) >= 128 && rows * columns < 2 ** 20 ? 'both' : 'none'
+  if (transposeB || columns % 512 !== 0) return 'none'
+  // The gradient of an input. With fewer rows, the copy takes longer than it saves.
+  return rows >= 32 && 1 / rows + 1 / columns >= packsItselfBelow && inner * columns <= mostCopied ? 'second' : 'none'
+}

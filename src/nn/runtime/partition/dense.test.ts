@@ -106,6 +106,8 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
           [3, 5, 2600],
           [3, 2600, 5],
           [2600, 3, 5],
+          // With AVX2, these operands are copied with longer rows.
+          [128, 3, 512],
         ] as const) {
           await expectReference(product(m, k, n, transposeA, transposeB), 2)
         }

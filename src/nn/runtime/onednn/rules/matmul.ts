@@ -2,9 +2,10 @@
 import { elementCount } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import { type Precision, productKey } from '../../choice/driver-plan.ts'
-import { isPacked, type ProductShape } from '../../choice/kernel-table.ts'
+import { evictedOperands, isPacked, type ProductShape } from '../../choice/kernel-table.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
+import type { Library } from '../library.ts'
 import type { DnnRule, EmitContext } from './rule.ts'
 
 type ProductContext = EmitContext<'matmul'> | EmitContext<'batchMatmul'>
@@ -40,6 +41,11 @@ function spaced(record: Recorder, value: string, transpose: boolean): Operand {
   const copy = record.temporary(record.resources.strided(turn([rows, columns]), turn([rowLength(columns), 1])))
   record.reorder(own, copy)
   return copy
+}
+
+/** With AVX2, the packing kernel reads the operands of smaller products in place. Version 2 has no other kernel. */
+function readsInPlace({ instructions, version }: Library, packs: boolean): boolean {
+  return instructions.avx2 && instructions.lanes === 8 && (packs || version.startsWith('2.'))
 }
 
 /** The sizes of the matrices of a product. */
@@ -84,11 +90,9 @@ export const matmul: DnnRule<'matmul'> = {
     const { rows, columns } = sizes
     const precision = precisionOf(sizes, context)
     const packs = isMeasuredPacked(context) ?? isPacked(sizes)
-    const { avx2, lanes } = resources.library.instructions
-    // The AVX2 kernel for the gradient of a medium-sized weight reads both operands in place, column by column.
-    const spaces = packs && avx2 && lanes === 8 && transposeA && Math.min(rows, columns) >= 128 && rows * columns < 2 ** 20
-    const src = spaces ? spaced(record, a, transposeA) : matrices(record, a, [], transposeA, precision)
-    const weights = spaces ? spaced(record, b, transposeB) : matrices(record, b, [], transposeB, precision)
+    const evicted = readsInPlace(resources.library, packs) ? evictedOperands(sizes) : 'none'
+    const src = evicted === 'both' ? spaced(record, a, transposeA) : matrices(record, a, [], transposeA, precision)
+    const weights = evicted === 'none' ? matrices(record, b, [], transposeB, precision) : spaced(record, b, transposeB)
     const row = resources.plain([1, columns])
     const dst = resources.plain([rows, columns])
     const layouts = { src: src.descriptor, weights: weights.descriptor, bias: bias === undefined ? null : row, dst }
