@@ -13,12 +13,12 @@ import {
   table,
   threadComparison,
 } from './format.mjs'
-import { fromNote, only, results, select, titleOf } from './results.mjs'
+import { fromNote, only, results, select, titleOf, usualSteps } from './results.mjs'
 
 export function models() {
-  const rows = select(results.models, /ms\/step; PyTorch/)
+  const rows = usualSteps()
   const [one, two] = [1, 2].map((threads) => {
-    const mean = only(results.models, new RegExp(`^geometric mean, ${threads}`))
+    const mean = only(results.models, new RegExp(`^geometric mean, ${threads} thr, with oneDNN`))
     return { mean: factor(mean.ratio), median: medianRatio(select(rows, new RegExp(`, ${threads} thr`))) }
   })
   return [
@@ -29,27 +29,25 @@ export function models() {
 }
 
 export function compiledModels() {
-  const rows = select(results.models, /; torch\.compile/)
+  const rows = usualSteps('torch.compile')
   return [captionOf(rows), threadComparison(rows)]
 }
 
 export function otherModels() {
-  const xeon = results.modelsOnXeon
-  const usual = new Set(results.models.map(titleOf))
-  const steps = select(xeon, /ms\/step; PyTorch/)
+  const { models: rows } = results
+  const usual = usualSteps()
   const groups = {
-    'steps, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => usual.has(titleOf(row))),
-    'full-size image networks, 1 thread': select(steps, /1 thr, with oneDNN/).filter((row) => !usual.has(titleOf(row))),
-    'these two groups, tutti without oneDNN': select(steps, /1 thr, without/),
-    'peak memory': select(xeon, /^[\w-]+, peak memory, with oneDNN/),
-    'steps against TensorFlow.js (Wasm)': select(xeon, /tfjs/),
-    'eight stages against the whole model': select(xeon, /with oneDNN.*uncut/),
+    'full-size image networks, 1 thread': select(rows, /1 thr, with oneDNN; ms\/step; PyTorch/).filter((row) => !usual.includes(row)),
+    'all networks without oneDNN, 1 thread': select(rows, /1 thr, without; ms\/step; PyTorch/),
+    'peak memory': select(rows, /^[\w-]+, peak memory, with oneDNN/),
+    'steps against TensorFlow.js (Wasm)': select(rows, /tfjs/),
+    'eight stages against the whole model': select(rows, /with oneDNN.*uncut/),
   }
-  return [captionOf(xeon), groupComparison(groups)]
+  return [captionOf(rows), groupComparison(groups)]
 }
 
 export function importedModels() {
-  const rows = results.modelsImported
+  const rows = select(results.models, /^imported/)
   return [captionOf(rows), threadComparison(rows, { label: (row) => titleOf(row).replace('imported ', '') })]
 }
 

@@ -1,6 +1,6 @@
 // The overview in docs/measured.md.
 import { factor, medianRatio, range, table } from './format.mjs'
-import { byRatio, faster, only, results, secondThreadGains, select, slower, titleOf } from './results.mjs'
+import { byRatio, faster, only, results, secondThreadGains, select, slower, titleOf, usualSteps } from './results.mjs'
 
 const ratioOf = (rows, pattern) => factor(only(rows, pattern).ratio)
 const lowest = (rows) => factor(byRatio(rows)[0].ratio)
@@ -9,9 +9,9 @@ const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).l
 
 /** Ten lines, each with a task, and the cases in which tutti is faster and slower. */
 export function summary() {
-  const { allreduce, busy, classical, data, models, modelsOnXeon, predict, pretrained, rl, scaling, streams, systems } = results
-  const steps = select(models, /2 thr.*ms\/step; PyTorch/)
-  const withoutOneDnn = select(modelsOnXeon, /^[\w-]+, 1 thr, without; ms\/step/)
+  const { allreduce, busy, classical, data, models, predict, pretrained, rl, scaling, streams, systems } = results
+  const steps = select(usualSteps(), /2 thr/)
+  const withoutOneDnn = select(models, /^[\w-]+, 1 thr, without; ms\/step/)
   const twoThreads = select(systems, /2 threads; .*; solo/)
   const estimators = select(classical, /1 thread/)
   const jobs = select(scaling, /: 2 threads; s;/)
@@ -22,7 +22,7 @@ export function summary() {
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `on one thread, ${losses(select(models, /1 thr.*ms\/step; PyTorch/))}; without oneDNN (tutti ${withoutOneDnn[0].report.versions.tutti}), ${slower(withoutOneDnn).length} of ${withoutOneDnn.length}: down to ${lowest(withoutOneDnn)}`,
+      `on one thread, ${losses(select(usualSteps(), /1 thr/))}; on two, ${losses(steps)}; without oneDNN, ${losses(withoutOneDnn)}`,
     ],
     [
       '[Fine-tuning](/benchmarks/pretrained/README.md#results), against PyTorch',

@@ -39,8 +39,6 @@ export const results = {
   languageModel: pretrained.filter(isLanguageModel),
   mapReduce: read('map-reduce', 'skylake'),
   models: read('models', 'epyc-avx2'),
-  modelsImported: read('models', 'imported-epyc-avx2'),
-  modelsOnXeon: read('models', 'cascade-lake'),
   precision: read('precision', 'epyc-avx512'),
   predict: read('predict', 'epyc-avx2'),
   pretrained: pretrained.filter((row) => !isLanguageModel(row)),
@@ -62,6 +60,12 @@ export function select(rows, pattern) {
   const found = rows.filter((row) => pattern.test(`${row.case}; ${row.unit}; ${row.peerName}`))
   if (found.length === 0) throw new Error(`docs-measured: no result matches ${pattern} (change the pattern, or measure the case)`)
   return found
+}
+
+/** The steps of the networks in `benchmarks/models/cases.ts` with the default backend. Only these also run on two threads. */
+export function usualSteps(baseline = 'PyTorch') {
+  const rows = select(results.models, /thr, with oneDNN; ms\/step/).filter(({ peerName }) => peerName === baseline)
+  return threadPairs(rows).flatMap(([one, two]) => (two === undefined ? [] : [one, two]))
 }
 
 /** The only row that matches the pattern of {@link select}. */
