@@ -23,7 +23,7 @@ export const results = {
   accuracy: allOf('accuracy'),
   allreduce: read('allreduce', 'epyc-avx2'),
   applications: allOf('applications'),
-  auto: read('plan', 'auto-skylake'),
+  auto: read('plan', 'auto-epyc-avx2'),
   autofit: read('autofit', 'epyc-avx2'),
   boosting: read('boosting', 'skylake'),
   boostingOnHosts: read('boosting', 'hosts-epyc-avx2'),
