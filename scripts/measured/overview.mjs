@@ -22,7 +22,7 @@ export function summary() {
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `on one thread, ${losses(select(usualSteps(), /1 thr/))}; on two, ${losses(steps)}; without oneDNN, ${losses(withoutOneDnn)}`,
+      `with oneDNN, ${losses(usualSteps())}; without it, ${losses(withoutOneDnn)}`,
     ],
     [
       '[Fine-tuning](/benchmarks/pretrained/README.md#results), against PyTorch',
