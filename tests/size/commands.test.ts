@@ -25,6 +25,15 @@ it('fit trains in passes if the rows exceed --memory, reports it, and saves the 
   expect(limited.stderr).toContain('more than its limit of 5.72 MiB, because Node')
 })
 
+it('run counts the values of a step against --memory, and fits with the advised micro-batches', async () => {
+  writeSales(join(folder, 'steps.csv'), 12_000)
+  const train = 'run --data steps.csv --model mlp:4096 --global-batch-size 8192 --steps 1 --memory 100MB'
+  const refused = await run(train)
+  expect(refused.stderr).toMatch(/does not fit .* or use a smaller batch or more micro-batches\)\n$/)
+  expect(refused.exitCode).toBe(2)
+  expect((await run(`${train} --micro-batches 16`)).exitCode).toBe(0)
+})
+
 it('fit --resume continues after a lost worker', slow, async () => {
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1000')
   writeSales(join(folder, 'sales.csv'), 5000)

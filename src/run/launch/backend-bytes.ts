@@ -3,6 +3,7 @@ import { largeModelBytes } from '../../data/disk/disk-arrays.ts'
 import { frameRows } from '../../engine/buffers/buffers.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { runsOf } from '../../engine/program/frames.ts'
+import { distinctRanks } from '../../engine/program/representatives.ts'
 import { hasHugeRows } from '../../engine/rows/row-plan.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
 import { workingBytes } from '../../nn/graph/working-bytes.ts'
@@ -24,9 +25,15 @@ export function rankWorkingBytes(job: TrainJob, workers: number, rank: number): 
   return Math.max(0, ...runs.map(({ graph, start, end }) => workingBytes(graph, end - start)))
 }
 
-/** An estimate for each worker of a large split model or of huge rows, and 0 for other runs. */
+/** The intermediate values of a step in the fullest worker. A GPU keeps them in its own memory. */
+export function stepBytes(job: TrainJob, { workers, fabric }: Spread): number {
+  if (fabric === 'virtual' || job.driverPlan?.driver === 'xla') return 0
+  return Math.max(...distinctRanks(job.program, workers).map((rank) => rankWorkingBytes(job, workers, rank)))
+}
+
+/** Code and copies of weights, for each worker of a large split model or of huge rows. In other runs, they fit into the idle memory. */
 export function backendBytes(job: TrainJob, { workers, threadsPerProcess, fabric }: Spread): number {
   if (fabric === 'virtual' || !(isLargeAndSplit(job, workers) || hasHugeRows(job.rows))) return 0
   const largestBytes = 4 * Math.max(...job.layout.ranges.map(({ length }) => length))
-  return codeBytes / threadsPerProcess + weightCopies * largestBytes + rankWorkingBytes(job, workers, 0)
+  return codeBytes / threadsPerProcess + weightCopies * largestBytes
 }

@@ -29,6 +29,8 @@ export interface MemoryQuestion<J extends Job> {
   needsOf(job: J, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>): ProcessNeeds
   /** Bytes that each worker allocates outside the segments (default: 0). */
   heapBytes?(job: J): number
+  /** More such bytes, which shrink with the batch (default: 0). */
+  readonly stepBytes?: number
 }
 
 /** The question for one host. */
@@ -143,7 +145,7 @@ function countedBytes({ dataBytes, workerBytes }: Usage, takenBytes: number): nu
   return dataBytes < littleBytes ? dataBytes : takenBytes + workerBytes
 }
 
-function usageOf<J extends Job>({ spread, needsOf, heapBytes, hasBackend, room }: OnHost<J>, job: J): Usage {
+function usageOf<J extends Job>({ spread, needsOf, heapBytes, stepBytes = 0, hasBackend, room }: OnHost<J>, job: J): Usage {
   const { workers, threadsPerProcess, fabric } = spread
   const { firstProcess, processes: processesOnHost } = room
   const companions = job.kind === 'roles' && job.hasCompanion ? [workers] : []
@@ -153,14 +155,16 @@ function usageOf<J extends Job>({ spread, needsOf, heapBytes, hasBackend, room }
     return layOutProcess(needsOf(job, { ranks, worldSize: workers + companions.length }))
   })
   const numWorkers = processesOnHost * threadsPerProcess
-  const dataBytes = layouts.reduce((sum, { usedBytes }) => sum + usedBytes, numWorkers * (heapBytes?.(job) ?? 0))
+  const ofArrays = layouts.reduce((sum, { usedBytes }) => sum + usedBytes, numWorkers * (heapBytes?.(job) ?? 0))
+  const ofSteps = numWorkers * stepBytes
   const ofThreads = (fabric === 'virtual' ? 1 : numWorkers + (firstProcess === 0 ? companions.length : 0)) * idleBytes.thread
   const ofProcesses = usesMpi(fabric) ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
   const ofBackends = hasBackend ? processesOnHost * idleBytes.backend : 0
+  const ofGarbage = processesOnHost * Math.min(garbageBytes.most, garbageBytes.perRow * job.rows.rows)
   return {
-    dataBytes,
-    workerBytes:
-      dataBytes + ofThreads + ofProcesses + ofBackends + processesOnHost * Math.min(garbageBytes.most, garbageBytes.perRow * job.rows.rows),
+    // Like idle workers, small steps are no reason to refuse a run.
+    dataBytes: ofArrays + (ofSteps < littleBytes ? 0 : ofSteps),
+    workerBytes: ofArrays + ofSteps + ofThreads + ofProcesses + ofBackends + ofGarbage,
     diskBytes: layouts.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
     segmentBytes: Math.max(...layouts.map(({ segmentBytes }) => segmentBytes)),
   }
@@ -228,11 +232,12 @@ function tooLarge<J extends Job>(question: OnHost<J>, { kind, mostBytes, needOf 
   const asked = usageOf(question, job)
   const askedBytes = needOf(asked)
   const isOnlyLimit = limits.every((limit) => limit.kind === kind || limit.needOf(asked) <= limit.mostBytes)
+  const fits = (usage: Usage): boolean => limits.every((limit) => limit.needOf(usage) <= limit.mostBytes)
+  const batchHelps = fits(usageOf({ ...question, stepBytes: 0 }, job))
   let [fitting, failing] = [0, 1]
   for (let step = 0; step < 16; step++) {
     const middle = (fitting + failing) / 2
-    const usage = usageOf(question, scaled(job, middle))
-    if (limits.every((limit) => limit.needOf(usage) <= limit.mostBytes)) fitting = middle
+    if (fits(usageOf(question, scaled(job, middle)))) fitting = middle
     else failing = middle
   }
   const rows = Math.floor(safeShare * fitting * job.rows.rows)
@@ -241,9 +246,10 @@ function tooLarge<J extends Job>(question: OnHost<J>, { kind, mostBytes, needOf 
   const moreProcesses = spread.threadsPerProcess > 1 ? 'use the option fabric mpi' : 'use more workers with the option fabric mpi'
   const fixes = [
     kind === 'option' && isOnlyLimit && `raise the option memory to ${Math.ceil(askedBytes / safeShare / 1e7) * 10}MB`,
+    batchHelps && 'use a smaller batch or more micro-batches',
     isPartitioned && (kind === 'segment' ? moreProcesses : 'use more hosts'),
     rows > 0 && `ask for at most ${shortCount(rows)} rows with the option rows`,
-    rows === 0 && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
+    rows === 0 && !batchHelps && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
     rows > 0 && !takesPasses && `choose ${ableModels}`,
   ]
   const free = `free on ${question.room.name ?? 'this machine'}`

@@ -16,7 +16,7 @@ import { rowOrderOf } from './same-rows.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { recipeOf, type TrainPlan } from '../prepare/train-plan.ts'
 import { choosesOnHosts } from '../../fabric/host-choice.ts'
-import { backendBytes } from './backend-bytes.ts'
+import { backendBytes, stepBytes } from './backend-bytes.ts'
 
 /** With fewer rows of a batch, a worker would do little but communicate. */
 const leastBatchRows = 4
@@ -45,6 +45,7 @@ export function trainingMemory(
     prefersPasses: rowOrderOf(resume).inPasses === true,
     needsOf: trainingNeeds,
     heapBytes: (each) => orderBytes(each) + ofBackend,
+    stepBytes: stepBytes(job, spread),
   })
 }
 
