@@ -31,6 +31,7 @@ describe('the command line', () => {
     [['systms'], "unknown command 'systms' — did you mean systems?"],
     [['doctor', '--jsn'], "unknown option '--jsn' — did you mean --json?"],
     [['doctor', '--rounds=3'], "unknown option '--rounds' — it belongs to tutti bench"],
+    [['run', '--batch-size', '64'], "unknown option '--batch-size' — did you mean --global-batch-size?"],
     [['fit', 'x.csv', '--device', 'gpu'], "unknown option '--device' — it belongs to tutti run, predict"],
     [['bench', 'x', '--rounds', '2'], "option '--rounds <n>': expected an integer of at least 3, got '2'"],
     [['bench', 'x', '--rounds'], "option '--rounds <n>' argument missing"],

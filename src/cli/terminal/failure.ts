@@ -72,12 +72,16 @@ function isAbort(thrown: unknown): boolean {
 /** A flag that more commands have is probably a typing error. */
 const mostOwners = 4
 
-/** If an unknown option belongs to a few other commands, names them instead of a similar option. */
+/** For an unknown option, names the command's own option that ends in the same words, or else the few other commands that have it. */
 export function withOwnersOfOption(thrown: unknown, program: Command): unknown {
   if (!(thrown instanceof CommanderError) || thrown.code !== 'commander.unknownOption') return thrown
   const flag = /'(--[^'=]+)/.exec(thrown.message)?.[1]
-  const owners = program.commands.filter(({ options }) => flag && options.some(({ long }) => long === flag)).map((owner) => owner.name())
-  if (owners.length > 0 && owners.length <= mostOwners)
+  if (flag === undefined) return thrown
+  const command = program.commands.find((each) => each.name() === program.args[0])
+  const longer = command?.options.filter(({ long, negate }) => !negate && long?.endsWith(flag.slice(1))) ?? []
+  const owners = program.commands.filter(({ options }) => options.some(({ long }) => long === flag)).map((owner) => owner.name())
+  if (longer.length === 1) thrown.message = `unknown option '${flag}'\n(Did you mean ${longer[0]!.long}?)`
+  else if (owners.length > 0 && owners.length <= mostOwners)
     thrown.message = `unknown option '${flag}' — it belongs to tutti ${owners.join(', ')}`
   return thrown
 }
