@@ -31,5 +31,5 @@ export function backendByTable(graph: Graph, batchSize: number, measures = false
   const library = findLibrary()
   if ('problem' in library) return 'onnxruntime'
   const { avx2, lanes } = library.instructions
-  return measures || !avx2 ? undefined : fasterBackend(anchors, lanes)
+  return measures || !avx2 ? undefined : fasterBackend(anchors, lanes, library.version)
 }

@@ -14,9 +14,24 @@ const library = findLibrary()
 const graphOf = (model: nn.Model) => nn.trainingGraph(model, 'cross-entropy')
 
 describe('the table of kernels', () => {
-  test('leaves narrow convolutions to ONNX Runtime only without AVX-512', () => {
-    const backends = (model: nn.Model) => [8, 16].map((lanes) => fasterBackend(anchorsOf(bindBatch(graphOf(model), 64)), lanes))
+  const backends = (model: nn.Model, version = '2.6.3') =>
+    [8, 16].map((lanes) => fasterBackend(anchorsOf(bindBatch(graphOf(model), 64)), lanes, version))
+
+  test.each([
+    [10, 20, 'onnxruntime'],
+    [8, 12, 'onednn'],
+    [16, 16, 'onednn'],
+    [6, 64, 'onednn'],
+  ])('with AVX2, runs convolutions of %i and %i filters on %s', (first, second, backend) => {
+    const model = nn.model('two', { image: [1, 12, 12] }, ({ image }) =>
+      nn.dense(nn.flatten(nn.conv2d(nn.conv2d(image, first, 3), second, 3)), 10),
+    )
+    expect(backends(model)).toEqual([backend, 'onednn'])
+  })
+
+  test('leaves narrow convolutions to ONNX Runtime only with oneDNN 2 and without AVX-512', () => {
     expect(backends(nn.lenet5())).toEqual(['onnxruntime', 'onednn'])
+    expect(backends(nn.lenet5(), '3.1.1')).toEqual(['onednn', 'onednn'])
     expect(backends(nn.resnetCifar(20))).toEqual(['onednn', 'onednn'])
     expect(backends(nn.mlp([784, 512, 10]))).toEqual(['onednn', 'onednn'])
   })

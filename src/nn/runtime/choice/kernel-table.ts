@@ -3,18 +3,20 @@ import { cpus } from 'node:os'
 import type { Anchor } from '../onednn/rules/table.ts'
 import type { CpuDriver } from './driver-plan.ts'
 
-/** The most filters of a convolution that ONNX Runtime computes efficiently on tiles of pixels. */
-const fewFilters = 16
+/** With more filters in any convolution, oneDNN is about as fast as ONNX Runtime or faster. */
+const fewFilters = 32
 
 /**
- * On Zen 4, oneDNN was as fast as ONNX Runtime or faster for nearly all graphs with an anchor. When it was limited to AVX2, it was
- * clearly slower for networks such as LeNet-5, whose convolutions all have few filters.
+ * On Zen 4, oneDNN was as fast as ONNX Runtime or faster for nearly all graphs with an anchor. With AVX2, its version 2 is slow for
+ * channels that do not fill a vector. That decides in a narrow network if it applies to the first and largest images, as in LeNet-5.
  * @param lanes - The number of float32 values in a vector of the processor
+ * @param version - That of oneDNN
  */
-export function fasterBackend(anchors: readonly Anchor[], lanes: number): CpuDriver {
+export function fasterBackend(anchors: readonly Anchor[], lanes: number, version: string): CpuDriver {
+  if (lanes >= 16 || !version.startsWith('2.')) return 'onednn'
   const filters = anchors.flatMap(({ node, shapes }) => (node.op === 'conv' ? [shapes[1] ?? []] : []))
   const isNarrow = filters.length > 0 && filters.every((shape) => shape.length === 4 && (shape[0] as number) <= fewFilters)
-  return isNarrow && lanes < 16 ? 'onnxruntime' : 'onednn'
+  return isNarrow && filters[0]![0]! % lanes !== 0 ? 'onnxruntime' : 'onednn'
 }
 
 /** The sizes of a product `[rows, inner] · [inner, columns]`, and which operands are stored transposed. */
