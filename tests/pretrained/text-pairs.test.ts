@@ -59,6 +59,12 @@ describe('a language model', () => {
     await json('run', '--resume', out, '--steps', '121')
   })
 
+  it('evaluate cuts generated answers at --tokens', async () => {
+    const [out, file] = [join(root, 'pairs'), write('cut.jsonl', pairs)]
+    expect(await evaluate(out, file, '--generate', '--tokens', '3')).toMatchObject({ exactMatch: 0.5 })
+    expect((await tutti('evaluate', out, file, '--tokens', '3')).stderr).toContain('add --generate')
+  })
+
   it('answers in scripts and over HTTP, and exports its template', async () => {
     const out = join(root, 'chats')
     const { messages } = chats[1]

@@ -1,5 +1,6 @@
 import { basename } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import { answerer } from '../../nn/inference/answerer.ts'
 import { scoreAnswers } from '../../nn/inference/generation/score-answers.ts'
 import { type ScoreOptions, scoreTokens } from '../../nn/inference/generation/score-tokens.ts'
@@ -29,11 +30,13 @@ export type ScoringPass = <Result>(title: string, work: (options: ScoreOptions) 
 export async function scoreTexts(
   trained: TrainedModel,
   path: string,
-  reading: Omit<ExampleReading, 'isRequired'> & { readonly generate?: boolean },
+  reading: Omit<ExampleReading, 'isRequired'> & { readonly generate?: boolean; readonly tokens?: number },
   pass: ScoringPass,
 ): Promise<TextScores> {
   const [{ model }, text, file] = [trained, trained.table.text!, basename(path)]
   const generates = reading.generate === true || text.source !== undefined
+  if (!generates && reading.tokens !== undefined)
+    throw new ConfigError('evaluate: --tokens limits only generated answers (add --generate, or leave it out)')
   const found = await readExamples(path, text, { ...reading, isRequired: generates || reading.target !== undefined })
   if (!found && text.answerColumn !== undefined && reading.text === undefined)
     throw new ConfigError(
@@ -56,6 +59,7 @@ export async function scoreTexts(
     perplexity: Math.exp(loss / tokens),
   }
   if (!generates) return scores
-  const { bleu, exactMatch } = await pass('answers', (options) => scoreAnswers(trained[answerer](), examples!, options))
+  const limit = present({ tokens: reading.tokens })
+  const { bleu, exactMatch } = await pass('answers', (options) => scoreAnswers(trained[answerer](), examples!, { ...options, ...limit }))
   return { ...scores, bleu, exactMatch }
 }

@@ -14,7 +14,7 @@ import { showLongWork } from '../../terminal/progress.ts'
 import type { EvaluateFlags } from './evaluate.ts'
 
 const applying = [
-  ...['text', 'target', 'label', 'rows', 'generate', 'workers', 'out', 'json', 'quiet'],
+  ...['text', 'target', 'label', 'rows', 'generate', 'tokens', 'workers', 'out', 'json', 'quiet'],
   ...['query', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
 ]
 

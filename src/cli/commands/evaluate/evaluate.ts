@@ -6,7 +6,7 @@ import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { asErrorOf } from '../../terminal/failure.ts'
 import { flagOf } from '../../terminal/output.ts'
-import { argument, numberIn, parseSize } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCount, parseSize } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 import { addOptions } from '../../options/run-options.ts'
@@ -20,6 +20,7 @@ export interface EvaluateFlags extends FileReading, GroupFlags {
   readonly out?: string
   readonly rows?: number
   readonly generate?: boolean
+  readonly tokens?: number
 }
 
 /** `tutti evaluate` scores a saved model on rows whose targets are known. */
@@ -50,6 +51,7 @@ export const addEvaluate: AddCommand = (program, context) => {
     .option('--text <column>', 'column with the prompts (default: that of training, messages or prompt)')
     .option('--rows <n>', 'score only the first n rows', argument(parseSize))
     .option('--generate', 'also generate the answers, for BLEU and exact matches; a translator always does')
+    .option('--tokens <n>', 'most tokens of a generated answer (default: 256)', argument(parseCount))
     .optionsGroup('Rows that stay with their owners:')
     .option('--group <name>', 'score at the sites of this group; the file is then the name of their table (default: that of the fit)')
     .option(

@@ -35,7 +35,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
     return await (await import('./evaluate-files.ts')).evaluateFiles(opened, file, report, command, context)
   if (opened.file === undefined)
     throw new ConfigError(`evaluate: ${from} is no language model — expected one, or a saved model (save it first, with tutti import)`)
-  const forTexts = (['text', 'rows', 'generate'] as const).find((name) => flags[name] !== undefined)
+  const forTexts = (['text', 'rows', 'generate', 'tokens'] as const).find((name) => flags[name] !== undefined)
   if (forTexts) throw new ConfigError(`evaluate: --${forTexts} applies only to a model that writes text (leave the flag out)`)
   if (opened.kind === 'forecaster')
     return await (await import('../forecast/use-forecaster.ts')).evaluateForecast(opened.model, file, report, command, output)

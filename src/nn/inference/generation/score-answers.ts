@@ -4,6 +4,7 @@ import { bleuScore } from '../../../data/metrics/bleu.ts'
 import { cached } from '../../cached.ts'
 import type { Example } from '../../pretrained/chat/example-tokens.ts'
 import { type Answerer, answerBlock, notesFor } from '../answerer.ts'
+import type { GenerationOptions } from './generation-options.ts'
 import type { ScoreOptions } from './score-tokens.ts'
 
 /** The progress moves after this many prompts. */
@@ -13,14 +14,19 @@ const blockRows = 64
  * Answers each prompt once, with greedy decoding. The rows with the same prompt are its references.
  * @returns BLEU in lower case, the share of the prompts whose answer equals a reference, and the answer for each row
  */
-export async function scoreAnswers(model: Answerer, examples: readonly Example[], { intraOpThreads, signal, onProgress }: ScoreOptions) {
+export async function scoreAnswers(
+  model: Answerer,
+  examples: readonly Example[],
+  options: ScoreOptions & Pick<GenerationOptions, 'tokens'>,
+) {
+  const { intraOpThreads, signal, onProgress, tokens } = options
   const pairs = examples.map(withPlainAnswer)
   const references = new Map<string, string[]>()
   // BLEU takes no empty reference, which a call of a tool has.
   for (const { prompt, answer } of pairs) cached(references, prompt, () => []).push(answer.trim() || ' ')
   const prompts = [...references.keys()]
   const answers = new Map<string, string>()
-  const network = { temperature: 0, intraOpThreads, ...present({ signal }) }
+  const network = { temperature: 0, intraOpThreads, ...present({ signal, tokens }) }
   for (let start = 0; start < prompts.length; start += blockRows) {
     const values = prompts.slice(start, start + blockRows)
     const { texts = [] } = await answerBlock(model, { rows: values.length, values }, { network }, notesFor(model))
