@@ -28,7 +28,7 @@ const models = {
 const network = ['run', '--epochs', '1', '--global-batch-size', '1024', '--evaluate-every', '1000000']
 
 const spreads = {
-  '1 worker': [],
+  'default workers': [],
   '2 threads': ['--workers', '2'],
   '2 processes': ['--workers', '2', '--fabric', 'mpi'],
 } as const
@@ -98,7 +98,7 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
     const args = [...models[model].args, ...spreads[spread]]
     const rowMiB = (count * columns * 4) / MiB
     const library = async (): Promise<Result> => {
-      const usage = await measure(python, [script, model, path, spread === '1 worker' ? '1' : '2'])
+      const usage = await measure(python, [script, model, path, spread === 'default workers' ? '1' : '2'])
       return { ...usage, ...JSON.parse(usage.stdout) }
     }
     const peer = !converted ? install : 6 * rowMiB * MiB > freemem() ? 'the other library would not fit into memory' : library

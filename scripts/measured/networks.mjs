@@ -39,6 +39,7 @@ export function otherModels() {
   const groups = {
     'full-size image networks, 1 thread': select(rows, /1 thr, with oneDNN; ms\/step; PyTorch/).filter((row) => !usual.includes(row)),
     'all networks without oneDNN, 1 thread': select(rows, /1 thr, without; ms\/step; PyTorch/),
+    'networks without oneDNN, 2 threads': select(rows, /2 thr, without; ms\/step; PyTorch/),
     'peak memory': select(rows, /^[\w-]+, peak memory, with oneDNN/),
     'steps against TensorFlow.js (Wasm)': select(rows, /tfjs/),
     'eight stages against the whole model': select(rows, /with oneDNN.*uncut/),

@@ -7,22 +7,24 @@ const lowest = (rows) => factor(byRatio(rows)[0].ratio)
 const highest = (rows) => factor(byRatio(rows).at(-1).ratio)
 const losses = (rows) => (slower(rows).length === 0 ? 'none' : `${slower(rows).length} of ${rows.length}: down to ${lowest(rows)}`)
 
-/** Ten lines, each with a task, and the cases in which tutti is faster and slower. */
+/** Each line has a task, and the cases in which tutti is faster and slower. */
 export function summary() {
-  const { allreduce, busy, classical, data, models, predict, pretrained, rl, scaling, streams, systems } = results
+  const { allreduce, busy, classical, data, forecast, models, predict, pretrained, rl, scaling, size, streams, systems } = results
   const steps = select(usualSteps(), /2 thr/)
-  const withoutOneDnn = select(models, /^[\w-]+, 1 thr, without; ms\/step/)
+  const withoutOneDnn = select(models, /^[\w-]+, \d thr, without; ms\/step/)
   const twoThreads = select(systems, /2 threads; .*; solo/)
   const estimators = select(classical, /1 thread/)
   const jobs = select(scaling, /: 2 threads; s;/)
   const parquet = select(data, /^Parquet.*rows\/s; pandas$/)
+  const largeFits = (name) => select(size, new RegExp(`^${name}.*, 5M rows.*; CPU s;`))
+  const forecasts = select(forecast, /; MAE; AutoETS/)
   const gains = secondThreadGains()
   const worstGain = byRatio(gains)[0]
   const lines = [
     [
       '[Training step](#training-step-models), against PyTorch',
       `${steps.length} networks on two threads: ${range(steps)}, median ${medianRatio(steps)}`,
-      `with oneDNN, ${losses(usualSteps())}; without it, ${losses(withoutOneDnn)}`,
+      `on one or two threads with oneDNN, ${losses(usualSteps())}; without it, ${losses(withoutOneDnn)}`,
     ],
     [
       '[Fine-tuning](/benchmarks/pretrained/README.md#results), against PyTorch',
@@ -48,6 +50,16 @@ export function summary() {
       '[Estimators on two threads](/benchmarks/classical/README.md#results), against one',
       `${faster(gains).length} of ${gains.length} cases: up to ${highest(gains)}`,
       `${slower(gains).length} cases: down to ${factor(worstGain.ratio)} (${titleOf(worstGain).split(',')[0]})`,
+    ],
+    [
+      '[Five million rows](/benchmarks/size/README.md#results), in processor time',
+      `boosting, against LightGBM: ${range(largeFits('hist'))}`,
+      `logistic regression, against scikit-learn, ${losses(largeFits('logistic'))}`,
+    ],
+    [
+      '[Errors of forecasts](/benchmarks/forecast/README.md#results), against AutoETS',
+      `smaller on ${faster(forecasts).length} of ${forecasts.length} tables: up to ${highest(forecasts)}`,
+      `larger on ${losses(forecasts)}`,
     ],
     [
       '[One prediction](#one-prediction-predict)',

@@ -14,6 +14,7 @@ const jobs = [
 const isPartlyTimed = ({ version }: Results, workload: string | undefined): boolean => version === 1 && workload === 'kmeans/blobs'
 const flaw =
   'The train times of k-means leave out its seeding, which needs most of its all-reduces, so they do not show when more hosts win.'
+const methods: Readonly<Record<string, string>> = { 'lin-ols': 'least squares', 'km-lloyd': 'k-means', 'gbt-hist': 'boosting' }
 const fourHosts = { fabric: 'virtual', workers: 8, threadsPerProcess: 2 } as const
 
 /** Each place is a separate group, because its name then labels the runs. */
@@ -89,11 +90,13 @@ export const rows: Experiment = {
     const large = all('four hosts at 1 Gbit/s', 'one host')
     const wins = large.map(({ pairs }) => results.isFaster(...needed(pairs.at(-1))))
     const sizes = joinWords(
-      jobs.flatMap(({ workload }, at) => (isPartlyTimed(results, workload) ? [] : `${workload} gains ${rangeText(large[at]!)}`)),
+      jobs.flatMap(({ workload, system }, at) =>
+        isPartlyTimed(results, workload) ? [] : `for ${methods[system]} ${rangeText(large[at]!)}`,
+      ),
     )
     const numUndecided = small.filter((truth) => truth === undefined).length
     const undecided = numUndecided > 0 ? ` (${numUndecided} undecided)` : ''
-    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads${undecided}. Whether four hosts at 1 Gbit/s beat one depends on the rows: ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
+    const sentence = `On the fewest rows and with their start, two threads beat two hosts in ${small.filter(Boolean).length} of ${jobs.length} workloads${undecided}. Four hosts at 1 Gbit/s beat one ${sizes}. ${boostingText(large.at(-1)!.pairs.at(-1)!)}`
     return { truths: [unanimous(small), unanimous(wins)], sentence }
   },
 }
