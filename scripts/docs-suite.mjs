@@ -2,7 +2,6 @@
 // Writes docs/suite.md and its figures from benchmarks/suite/parts (with dist/, so build first).
 // `--check` writes nothing, and exits with 1 if one of them is out of date.
 import { buildSuiteReport, conditionsOf, figureSvg, markdownText, readParts, tableMarkdown } from '../dist/experiments/suite/for-scripts.js'
-import { table } from './measured/format.mjs'
 import { at, writeOrCheck } from './project.mjs'
 
 const { answers, simulator, sections, source, missingParts, versionNote } = buildSuiteReport(readParts([at('benchmarks/suite')]))
@@ -41,15 +40,12 @@ const page = [
     ' [The notes](suite-notes.md) explain the surprising results.' +
     (missingParts.length > 0 ? ` These parts have no results yet: ${missingParts.map((part) => `\`${part}\``).join(', ')}.` : ''),
   versionNote,
-  table(
-    ['Statement', 'Result'],
-    answers.map((answer) => [`**${answer.statement}**`, verdict(answer)]),
-  ),
+  ...answers.map((answer) => `**${answer.statement}** ${verdict(answer)}`),
   '## Slow networks and many workers',
   tableNamed('network-100-mbit-s'),
   figure('network-100-mbit-s', 'The accuracy of several systems over time, on a slow network'),
   figure('scaling-replicas', 'The throughput of ResNet-20 with up to 1,024 workers'),
-  '[Reading the results](suite-notes.md) explains the surprising ones. This command writes the full report, with more columns, and the method, tables and figures of each experiment:',
+  'This command writes the full report, with more columns, and the method, tables and figures of each experiment:',
   '```sh\ntutti suite report benchmarks/suite --out runs/published\n```',
   '## Simulator',
   `**${simulator.statement}** ${verdict(simulator)}`,

@@ -8,6 +8,9 @@ import { at, filesBelow, root } from '../project.mjs'
 const copied = /\.(json|csv|svg|png|jpe?g|gif|webp|pdf|html)$/
 const pathFrom = (folder, file) => normalizePath(relative(folder, file))
 
+/** In a narrow column, a unit must stay on the line of its number. */
+const withWholeFigures = (row) => row.replaceAll(/(?<=\d) (?=[%×])|(?<=±) /g, '\u00a0')
+
 /** The page of a folder lists its own files, and those below it that the site has anyway. */
 function markdownOf(path, paths) {
   const file = at(path)
@@ -17,7 +20,7 @@ function markdownOf(path, paths) {
   }
   const text = readFileSync(file, 'utf8')
   // The comments are notes for the tests, so the search must not find them.
-  if (extname(path) === '.md') return text.replaceAll(/^<!--.*?-->/gms, '')
+  if (extname(path) === '.md') return text.replaceAll(/^<!--.*?-->/gms, '').replaceAll(/^\|.*/gm, withWholeFigures)
   const fence = '`'.repeat(6)
   return `# ${path}\n\n${fence}${extname(path) === '.ts' ? 'ts' : 'text'}\n${text.trimEnd()}\n${fence}\n`
 }
