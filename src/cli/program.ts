@@ -39,7 +39,7 @@ import { addSystems } from './commands/systems.ts'
 import { addWorkloads } from './commands/workloads.ts'
 import type { AddCommand, CommandContext } from './terminal/context.ts'
 import { TuttiError } from '../base/errors.ts'
-import { debugText, exitCodeOf, exitCodes, failureJson, failureLine, withOwnersOfOption } from './terminal/failure.ts'
+import { debugText, exitCodeOf, exitCodes, failureJson, failureLine, withAdviceOnOption } from './terminal/failure.ts'
 import { watchInterrupts } from './terminal/interrupts.ts'
 import { joinParts } from './options/join-parts.ts'
 import { Output, type TextSink } from './terminal/output.ts'
@@ -120,7 +120,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
       return undefined
     } catch (thrown) {
       if (thrown instanceof CheckedCommand) return thrown
-      throw withOwnersOfOption(thrown, program)
+      throw withAdviceOnOption(thrown, program)
     }
   }
   try {

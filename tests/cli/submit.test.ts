@@ -21,6 +21,7 @@ it.each([
   ['two time limits', ['--time-limit', '1h', '-t', '5', '--', ...fit]],
   ['--array does not apply', ['--array=1-3', '--', ...fit]],
   ['did you mean --target', ['--', ...fit, '--targt', 'stays']],
+  ['so put it before --', ['--', ...fit, '--nodes', '2']],
   ['stais', ['--', ...fit, '--target', 'stais']],
   ['missing.csv', ['--', 'fit', 'missing.csv']],
   ['unknown workload', ['--', 'run', '--workload', 'mlp/wave']],

@@ -62,6 +62,15 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('long runs', () => {
     expect(await outputOf('tutti runs --stop held')).toBe('the run was stopped')
     expect((await follower.ended).code).toBe(130)
     await reaches(job, 'CANCELLED')
+    expect((await onLogin('tutti fit --resume held')).stderr).toContain('submit the first command again')
+  })
+
+  it('says that a job is too large for its partition', async () => {
+    await submit('--nodes=99', 'large')
+    const follower = hosts.spawn('a', 'tutti runs --follow /shared/large')
+    await follower.printed(/asks for more than its partition has/)
+    await outputOf('tutti runs --stop large')
+    await follower.ended
   })
 
   it.each([

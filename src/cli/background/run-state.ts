@@ -46,11 +46,17 @@ export async function stateOf(folder: DriverFolder): Promise<RunState> {
   return Object.values(endings).find((each) => each.status === status) ?? endings.failed
 }
 
+function reasonText(reason: string): string {
+  if (reason === 'None') return ''
+  const isHopeless = /^Partition(Config|NodeLimit|TimeLimit)$/.test(reason)
+  return ` (${reason})${isHopeless ? ', but asks for more than its partition has or allows: stop it, and compare it with sinfo' : ''}`
+}
+
 async function stateOfJob(job: SlurmJob, folder: DriverFolder): Promise<RunState> {
   const entry = await queueEntry(job)
   if (!entry) return { status: 'queued', text: `Slurm does not answer about job ${job.id}` }
   if (!entry.hasEnded) {
-    const doing = entry.state === 'PENDING' ? `waits in the queue (${entry.reason})` : `has the state ${entry.state}`
+    const doing = entry.state === 'PENDING' ? `waits in the queue${reasonText(entry.reason)}` : `has the state ${entry.state}`
     const silence = entry.state === 'RUNNING' && folder.holder?.isHeld === false ? ', but its driver does not respond' : ''
     return { status: 'queued', text: `job ${job.id} ${doing}${silence}` }
   }

@@ -89,10 +89,14 @@ export function notResumable(dir: string, file: string, expected: string): Check
   return new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of ${expected}, got ${got}`, { dir })
 }
 
+/** The script that `tutti submit` writes into the run folder. */
+export const jobScriptFile = 'tutti-job.sh'
+
 /** Says that a folder lacks a file, and which command resumes it instead. */
 export function lacking(dir: string, file: string): string {
   const command = existsSync(join(dir, 'results.json')) ? 'compare' : commandThatResumes(dir, readSummary(dir)?.status === 'done')
-  return `no ${file} there${command ? ` (use tutti ${command} --resume)` : ''}`
+  if (command) return `no ${file} there (use tutti ${command} --resume)`
+  return `no ${file} there${existsSync(join(dir, jobScriptFile)) ? ' (its job has saved nothing, so submit the first command again)' : ''}`
 }
 
 /** Settings as the content of their file, without the logins in their addresses. */

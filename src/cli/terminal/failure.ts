@@ -72,18 +72,24 @@ function isAbort(thrown: unknown): boolean {
 /** A flag that more commands have is probably a typing error. */
 const mostOwners = 4
 
-/** For an unknown option, names the command's own option that ends in the same words, or else the few other commands that have it. */
-export function withOwnersOfOption(thrown: unknown, program: Command): unknown {
+/** Says what to do with an unknown option, if the command has a very similar one, or if a few other commands have it. */
+export function withAdviceOnOption(thrown: unknown, program: Command): unknown {
   if (!(thrown instanceof CommanderError) || thrown.code !== 'commander.unknownOption') return thrown
   const flag = /'(--[^'=]+)/.exec(thrown.message)?.[1]
-  if (flag === undefined) return thrown
-  const command = program.commands.find((each) => each.name() === program.args[0])
-  const longer = command?.options.filter(({ long, negate }) => !negate && long?.endsWith(flag.slice(1))) ?? []
-  const owners = program.commands.filter(({ options }) => options.some(({ long }) => long === flag)).map((owner) => owner.name())
-  if (longer.length === 1) thrown.message = `unknown option '${flag}'\n(Did you mean ${longer[0]!.long}?)`
-  else if (owners.length > 0 && owners.length <= mostOwners)
-    thrown.message = `unknown option '${flag}' — it belongs to tutti ${owners.join(', ')}`
+  const advice = flag && adviceFor(flag, program)
+  if (advice) thrown.message = `unknown option '${flag}' — ${advice}`
   return thrown
+}
+
+function adviceFor(flag: string, { commands, args: [name] }: Command): string | undefined {
+  const flagsOf = ({ options }: Command): string[] => options.flatMap(({ long }) => long ?? [])
+  const own = commands.filter((command) => command.name() === name).flatMap(flagsOf)
+  // The command that `submit` checks has refused the flag.
+  if (name === 'submit') return own.includes(flag) ? 'it belongs to tutti submit, so put it before --' : undefined
+  const similar = own.filter((each) => !each.startsWith('--no-') && (each === `${flag}s` || each.endsWith(flag.slice(1))))
+  if (similar.length === 1) return `did you mean ${similar[0]}?`
+  const owners = commands.filter((command) => flagsOf(command).includes(flag)).map((owner) => owner.name())
+  return owners.length > 0 && owners.length <= mostOwners ? `it belongs to tutti ${owners.join(', ')}` : undefined
 }
 
 /** commander's errors that only report something missing or unknown. They get a hint to use `--help`. */
@@ -92,7 +98,7 @@ const askHelp = new Set(['missingArgument', 'missingMandatoryOptionValue', 'unkn
 /** commander: `error: option '--workers <n>' argument 'x' is invalid. expected …, got 'x'` → `option --workers <n>: expected …, got 'x'`. */
 function commanderMessage(error: CommanderError): string {
   if (error.code === 'commander.help') return 'the command is missing or unknown (add --help to see the commands)'
-  const isAsked = !/Did you mean| belongs to /.test(error.message) && askHelp.has(error.code.replace('commander.', ''))
+  const isAsked = !/did you mean| belongs to /i.test(error.message) && askHelp.has(error.code.replace('commander.', ''))
   // The shell expands a pattern without quotes.
   const quoting = /too many arguments for '(fit|run|compare|evaluate)'/.test(error.message)
     ? "join a list with commas, quote a pattern, as in 'parts/*.csv', or "

@@ -1,6 +1,6 @@
 /** All workloads. */
 import { ConfigError } from '../../base/errors.ts'
-import { didYouMean } from '../../base/nearest-name.ts'
+import { nearestName } from '../../base/nearest-name.ts'
 import { present } from '../../base/present.ts'
 import { boostingWorkloads } from './boosting.ts'
 import { classicalWorkloads } from './classical.ts'
@@ -43,5 +43,9 @@ export function findWorkload(id: string): Workload {
   const workload = workloads[id] ?? workloadOfName(id)
   if (workload !== undefined) return workload
   const ids = Object.keys(workloads)
-  throw new ConfigError(`workload: unknown workload '${id}'${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`, { id })
+  const modelOf = (each: string): string => each.split('/')[0]!
+  const model = nearestName(modelOf(id), ids.map(modelOf))
+  const nearest = nearestName(id, ids) ?? ids.find((each) => modelOf(each) === model)
+  const advice = nearest === undefined ? `expected an id such as ${ids[0]} (tutti workloads lists them)` : `did you mean ${nearest}?`
+  throw new ConfigError(`workload: unknown workload '${id}' — ${advice}`, { id })
 }

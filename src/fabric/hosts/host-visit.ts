@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { machine, type } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -173,7 +174,9 @@ export function loginProblem(name: string, cause: ShellError, access: HostAccess
     [/Permission denied \(/, `check the account, and run ssh-copy-id ${host}, or ssh-add if your key has a passphrase`],
     [/^spawn \S+ ENOENT/, `install ${remoteShell(access)[0]} here`],
   ] as const
-  const fix = fixes.find(([pattern]) => pattern.test(got))?.[1] ?? `try: ssh ${host} true`
+  const isFile = got.includes('resolve hostname') && existsSync(name)
+  const fix =
+    fixes.find(([pattern]) => pattern.test(got))?.[1] ?? (isFile ? 'name a file of hosts with --hosts-from' : `try: ssh ${host} true`)
   const problem = new HostProblem(name, 'login', { what, expected: 'ssh to work without a prompt', got, fix })
   return Object.assign(problem, { cause })
 }

@@ -8,6 +8,7 @@ import type { CheckedCommand } from '../../background/checked-command.ts'
 import { claimFolder, nextCommands } from '../../background/run-state.ts'
 import { callSlurm } from '../../background/slurm.ts'
 import { refuseAddresses } from '../../files/command-paths.ts'
+import { jobScriptFile } from '../../files/record-folder.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { checkTable } from './check-table.ts'
@@ -55,7 +56,7 @@ export async function submitJob(
   // Without Slurm, this fails before a folder is created.
   await callSlurm('sbatch', ['--version'])
   const folder = await claimFolder(dir)
-  const script = join(dir, 'tutti-job.sh')
+  const script = join(dir, jobScriptFile)
   replaceFile(script, Buffer.from(text))
   const words = [...options.flat(), '--parsable', ...logOptions(resolve(folder.logOf('stderr'))), resolve(script)]
   const answer = await callSlurm('sbatch', words, { ...process.env, ...secrets })
