@@ -72,6 +72,8 @@ interface Usage {
   /** Of all processes of this host, without and with the memory of idle workers. */
   readonly dataBytes: number
   readonly workerBytes: number
+  /** The part of `dataBytes` that the run is sure to need. */
+  readonly sureBytes: number
   readonly diskBytes: number
   /** The largest data segment. */
   readonly segmentBytes: number
@@ -119,7 +121,7 @@ function planOnHost<J extends Job>(question: OnHost<J>, isPlaced: boolean): Memo
   const limits: readonly Limit[] = [
     { kind: 'option', mostBytes: spread.memory ?? Infinity, needOf: (each) => countedBytes(each, takenBytes) },
     // Unknown hosts check their own memory.
-    { kind: 'free', mostBytes: spread.isLocal || (isPlaced && name) ? freeBytes : Infinity, needOf: ({ dataBytes }) => dataBytes },
+    { kind: 'free', mostBytes: spread.isLocal || (isPlaced && name) ? freeBytes : Infinity, needOf: ({ sureBytes }) => sureBytes },
     { kind: 'segment', mostBytes: maximumSegmentBytes, needOf: ({ segmentBytes }) => segmentBytes },
   ]
   const broken = limits.find(({ mostBytes, needOf }) => needOf(usage) > mostBytes)
@@ -161,9 +163,12 @@ function usageOf<J extends Job>({ spread, needsOf, heapBytes, stepBytes = 0, has
   const ofProcesses = usesMpi(fabric) ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
   const ofBackends = hasBackend ? processesOnHost * idleBytes.backend : 0
   const ofGarbage = processesOnHost * Math.min(garbageBytes.most, garbageBytes.perRow * job.rows.rows)
+  // Like idle workers, small steps are no reason to refuse a run.
+  const ofLargeSteps = ofSteps < littleBytes ? 0 : ofSteps
   return {
-    // Like idle workers, small steps are no reason to refuse a run.
-    dataBytes: ofArrays + (ofSteps < littleBytes ? 0 : ofSteps),
+    dataBytes: ofArrays + ofLargeSteps,
+    // Most workers never get the longest text.
+    sureBytes: ofArrays + (job.rows.lengths ? ofLargeSteps / 2 : ofLargeSteps),
     workerBytes: ofArrays + ofSteps + ofThreads + ofProcesses + ofBackends + ofGarbage,
     diskBytes: layouts.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
     segmentBytes: Math.max(...layouts.map(({ segmentBytes }) => segmentBytes)),
