@@ -1,4 +1,5 @@
-import cliProgress from 'cli-progress'
+import { createRequire } from 'node:module'
+import type cliProgress from 'cli-progress'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
 import { type Output, sinksWithBar, type TextSink } from './output.ts'
 import { cutText, textWidth } from '../../base/text/text-width.ts'
@@ -98,7 +99,9 @@ class BarProgress implements Progress {
     this.#output = output
     this.#now = now
     this.#hasEnd = total > 0 && total < Number.POSITIVE_INFINITY
-    this.#bar = new cliProgress.SingleBar({
+    // Its twenty files would delay every command.
+    const { SingleBar } = createRequire(import.meta.url)('cli-progress') as typeof cliProgress
+    this.#bar = new SingleBar({
       format: (_, { progress, value, total: now }, { text, left }: { text: string; left: string }) => {
         const count = `${this.#hasEnd ? `${formatCount(value)}/${formatCount(now)}` : formatCount(value)} ${unit}`
         const facts = this.#hasEnd ? { progress, count: unit === '%' ? '' : count, left, text } : { count, text }

@@ -30,10 +30,12 @@ export async function runJob<Plan extends JobPlan>(
   modelsOf?: ModelsOf<Plan>,
 ): Promise<{ readonly record: RunRecord; readonly results: Launched['results']; readonly plan: Plan }> {
   return await withListeners(given, async (options) => {
+    // mpirun answers while the job is planned.
+    const version = mpiVersion()
     using planner = new JobPlanner(spec, options, planJob)
     await recoverCheckpoint(spec, options.signal)
     const first = await planner.next(spec.resume)
-    using recorder = new RunRecorder(first, spec, options, await mpiVersion())
+    using recorder = new RunRecorder(first, spec, options, await version)
     recorder.open(spec)
     recorder.add({ type: 'preflight', preflight: recorder.config.preflight })
     noteChangedFiles(first.job)
