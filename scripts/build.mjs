@@ -18,6 +18,7 @@ const sources = at('src')
 const assembly = at('src/base/kernels/assembly')
 const wasm = at('src/base/kernels/kernels.wasm')
 const reportScript = at('scripts/build-report.mjs')
+const warmScript = at('scripts/warm-code-cache.mjs')
 const reportClient = at('dist/experiments/compare/report/client.js')
 const notPublished = [assembly, at('src/experiments/compare/report/client')]
 
@@ -30,6 +31,7 @@ const scriptFiles = [
   at('scripts/project.mjs'),
   at('scripts/bundle.mjs'),
   at('scripts/cached-chunks.mjs'),
+  warmScript,
   at('scripts/bundle-commonjs.mjs'),
   at('scripts/kernel-types.mjs'),
   at('package.json'),
@@ -66,6 +68,7 @@ async function build(print = distPrint(), withTypes = true) {
   copyAssets()
   if (bundled === undefined) return false
   removeStale([...bundled, ...commonJs, ...declarations(), ...assets().map(inDist), reportClient])
+  await succeeds([warmScript])
   if (built) writeStamp('dist', print)
   return built
 }

@@ -1,10 +1,10 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { tempFolder } from '../tests/temp-folder.ts'
-import { loadScript, runScript, writeCodeCache } from './code-cache.ts'
+import { extendCodeCaches, loadScript, runScript, writeCodeCache } from './code-cache.ts'
 
 const folder = tempFolder('code-cache')
 let numScripts = 0
@@ -51,4 +51,14 @@ describe('loadScript', () => {
     rmSync(file)
     expect(load).toThrow(/mark tutti as external/)
   })
+})
+
+it('extendCodeCaches adds the functions that were called', () => {
+  const { cache, load } = cachedScript('(() => (text) => text.trim().split(",").map(Number).filter(Number.isFinite))()')
+  const before = statSync(cache).size
+  const parse = load().value as (text: string) => number[]
+  expect(parse(' 1,x,2')).toEqual([1, 2])
+  extendCodeCaches()
+  expect(statSync(cache).size).toBeGreaterThan(before)
+  expect(load().usedCache).toBe(true)
 })

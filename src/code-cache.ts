@@ -15,6 +15,8 @@ import { bundledFault } from './base/bundled.ts'
 
 /** A cache starts with the checksum of the source and the bytecode. V8 itself compares only their lengths. */
 const checksumBytes = 4
+/** The scripts that this thread has compiled, by their files. */
+const loaded = new Map<string, Script>()
 
 /**
  * Runs a script, and returns its value. Some test runners load modules into a separate context, whose `Float32Array` and `Date` are
@@ -36,23 +38,33 @@ export function loadScript(url: URL): Script {
   const file = fileURLToPath(url)
   const source = sourceOf(file)
   const cachedData = bytecodeOf(file, source)
-  return new Script(source.toString(), { filename: nameOf(file), ...(cachedData && { cachedData }) })
+  const script = new Script(source.toString(), { filename: nameOf(file), ...(cachedData && { cachedData }) })
+  loaded.set(file, script)
+  return script
 }
 
 /** Saves the bytecode of a script for this version of Node. @returns the path of the cache */
 export function writeCodeCache(file: string, cache = cacheOf(file)): string {
   const source = readFileSync(file)
-  const bytecode = new Script(source.toString(), { filename: nameOf(file) }).createCachedData()
+  saveBytecode(new Script(source.toString(), { filename: nameOf(file) }), source, cache)
+  return cache
+}
+
+/** Adds the functions that this thread has called to the caches of its scripts. */
+export function extendCodeCaches(): void {
+  for (const [file, script] of loaded) saveBytecode(script, readFileSync(file), usedCacheOf(file))
+}
+
+function saveBytecode(script: Script, source: Buffer, cache: string): void {
+  const bytecode = script.createCachedData()
   const head = Buffer.alloc(checksumBytes)
   head.writeUInt32LE(checksumOf(source, bytecode) ?? 0)
   writeFileSync(cache, Buffer.concat([head, bytecode]))
-  return cache
 }
 
 function bytecodeOf(file: string, source: Buffer): Buffer | undefined {
   try {
-    const own = cacheForFlags(file)
-    const cache = readFileSync(existsSync(own) ? own : cacheOf(file))
+    const cache = readFileSync(usedCacheOf(file))
     const bytecode = cache.subarray(checksumBytes)
     return cache.readUInt32LE() === checksumOf(source, bytecode) ? bytecode : undefined
   } catch {
@@ -63,6 +75,11 @@ function bytecodeOf(file: string, source: Buffer): Buffer | undefined {
 /** The name in stack traces. It is part of the cache, so it must not depend on the folder of the build. */
 function nameOf(file: string): string {
   return `tutti/${basename(file)}`
+}
+
+function usedCacheOf(file: string): string {
+  const own = cacheForFlags(file)
+  return existsSync(own) ? own : cacheOf(file)
 }
 
 function cacheOf(file: string): string {

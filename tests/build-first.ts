@@ -7,5 +7,5 @@ const script = (name: string) => fileURLToPath(new URL(`../scripts/${name}`, imp
 
 export function setup({ config }: TestProject): void {
   execFileSync(process.execPath, [script('build.mjs'), '--if-needed'], { stdio: 'inherit' })
-  if (config.execArgv.length > 0) execFileSync(process.execPath, [...config.execArgv, script('cache-for-flags.mjs')], { stdio: 'inherit' })
+  if (config.execArgv.length > 0) execFileSync(process.execPath, [...config.execArgv, script('warm-code-cache.mjs')], { stdio: 'inherit' })
 }

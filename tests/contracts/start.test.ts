@@ -3,11 +3,13 @@ import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
-import { loadScript } from '../../dist/code-cache.js'
+import { cacheForFlags, loadScript, writeCodeCache } from '../../dist/code-cache.js'
 import { run } from '../pack/run.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { dist } from './built.ts'
+
+const scratch = tempFolder('start')
 
 /** Runs a module in a new process, and returns its output. */
 async function outputOf(code: string): Promise<string> {
@@ -32,6 +34,15 @@ it('the build leaves an intact code cache for each large file', async () => {
 it('the processes of the tests load bytecode, although they have other flags for V8', () => {
   const name = readdirSync(join(dist, 'shared')).find((each) => each.endsWith('.script.js'))!
   expect(loadScript(pathToFileURL(join(dist, 'shared', name))).cachedDataRejected).toBe(false)
+})
+
+it('the build adds the functions of its tiny jobs to the caches', () => {
+  const scripts = readdirSync(join(dist, 'shared')).filter((name) => name.endsWith('.script.js'))
+  const growths = scripts.map((name) => {
+    const file = join(dist, 'shared', name)
+    return statSync(cacheForFlags(file)).size / statSync(writeCodeCache(file, join(scratch, 'cold.cache'))).size
+  })
+  expect(Math.max(...growths)).toBeGreaterThan(1.2)
 })
 
 it('a thread that starts during a pass over the rows loads bytecode, too', async () => {
@@ -102,8 +113,6 @@ const tinySpec = (steps: number): string => `{
   globalBatchSize: 2,
   until: { steps: ${steps} },
 }`
-
-const scratch = tempFolder('start')
 
 it('two runs share the thread that refreshes their locks, and it outlasts the first run', slow, async () => {
   const output = await outputOf(`
