@@ -162,6 +162,21 @@ it('thins a long curve without changing the time to its target', () => {
   expect(timeToScore(slim(row), 0.9)).toBe(timeToScore(row, 0.9))
 })
 
+it.each([
+  [0.1, 'as the baseline'],
+  [0.2, 'differs from the baseline'],
+])('compares the figure %d of a single seed with the same seed of the baseline', (figure, expected) => {
+  const run = (paradigm: 'solo' | 'distributed', seed: number, finalMetric: number): RunRow => {
+    const { score: _, ...row } = summarizeRun(syntheticRecord({ system: 'treeshap', workload: 'explain/waveform', paradigm, seed }))
+    return { ...row, group: tableGroup, finalMetric }
+  }
+  const rows = [run('solo', 1, 0.1), run('solo', 2, 0.2), run('solo', 3, 0.3), run('distributed', 1, figure)]
+  const { tables } = buildSuiteReport([syncPart(1, {}, { version: 2, part: 'classical', rows })]).sections.find(
+    ({ name }) => name === 'systems',
+  )!
+  expect(tables[0]!.rows[1]).toContain(expected)
+})
+
 it('calls a model the same only if it is that of the baseline', slow, () => {
   const { tables } = buildSuiteReport(readParts(['benchmarks/suite'])).sections.find(({ name }) => name === 'systems')!
   const same = tables.flatMap(({ rows }) => rows.map((cells) => JSON.stringify(cells))).filter((row) => row.includes('same model'))

@@ -58,13 +58,17 @@ const speedup = (title: string, clock: 'train' | 'total'): ColumnOf<SystemRow> =
     },
   })
 
-/** A result without a score has only the figure that its system reports. */
+/** A result without a score has only the figure that its system reports. That depends on the seed, and a row may lack some seeds. */
 function scoreOf(row: SystemRow): ReturnType<ColumnOf<SystemRow>['read']> {
   const { of, cell, baseline } = row
-  const [own, other] = [cell.finalMetric?.median, baseline?.cell.finalMetric?.median]
   if (cell.score) return entry(cell.score.median, (value) => formatMetric(of.metricName, value))
-  if (own === undefined || other === undefined || baseline?.cell.system !== cell.system) return undefined
-  return Math.abs(own - other) <= 1e-6 * Math.abs(other) ? 'as the baseline' : 'differs from the baseline'
+  if (baseline?.cell.system !== cell.system) return undefined
+  const areEqual = cell.done.flatMap(({ seed, finalMetric: own }) => {
+    const other = baseline.cell.done.find((run) => run.seed === seed)?.finalMetric
+    return own === undefined || other === undefined ? [] : [Math.abs(own - other) <= 1e-6 * Math.abs(other)]
+  })
+  if (areEqual.length === 0) return undefined
+  return areEqual.every(Boolean) ? 'as the baseline' : 'differs from the baseline'
 }
 
 const { reached, time, low, high, total, bytes } = standingColumns('measured', 'to target or end')

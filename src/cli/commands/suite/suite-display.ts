@@ -55,7 +55,7 @@ export function formatSuite(report: SuiteReport, paths: ReportPaths, changes: Ch
   const failed = rows.filter(({ status, loss }) => status === 'failed' && !loss?.injected)
   const changed = changes && formatChanges(changes)
   const files = formatFacts([
-    ['runs', `${formatCount(rows.length)} of ${counted(new Set(rows.map(({ system }) => system)).size, 'system')}`],
+    ['runs', `${formatCount(rows.length)}, with ${counted(new Set(rows.map(({ system }) => system)).size, 'system')}`],
     ...failed.map(({ system, workload, error }, at) => [at === 0 ? 'failed' : '', `${system} on ${workload}: ${error?.message}`] as const),
     ...reasonsOf(missing),
     ...(missingParts.length > 0 ? [['parts to do', missingParts.join(', ')] as const] : []),
