@@ -10,7 +10,7 @@ import { sparseOf } from '../../data/sparse.ts'
 import { ConfigError, ProtocolError } from '../../base/errors.ts'
 import type { DataReference, Job } from '../job/job.ts'
 import { keepNow } from '../../data/facts/tensor-facts.ts'
-import { generators } from '../../data/generators/index.ts'
+import { type DatasetId, type Registered, registry } from '../../data/registry/registry.ts'
 
 /** The datasets in this process, by hash, so that ranks in the driver's process need no second copy. */
 const known = new Map<string, WeakRef<Dataset>>()
@@ -58,7 +58,7 @@ export function referenceForWorkers(dataset: Dataset, sameProcess: boolean, pref
   if (sameProcess) return own
   if (!lazyOf(features)) {
     const { byteLength } = (sparseOf(features) ?? features).values
-    const hasSource = source !== undefined && (isLocal || isGenerated(source))
+    const hasSource = source !== undefined && !isCorpus(source) && (isLocal || isGenerated(source))
     const isCheap = (hasSource && source.kind === 'registry') || byteLength <= sentShare * mostBytesInMemory()
     if ((isCheap && !prefersRecipe) || 4 * byteLength > freeScratchBytes())
       return hasSource ? own : { by: 'value', dataset: datasetArrays(dataset), hash: own.hash }
@@ -70,8 +70,17 @@ export function referenceForWorkers(dataset: Dataset, sameProcess: boolean, pref
   return reference
 }
 
-function isGenerated(source: DatasetSource): boolean {
-  return source.kind === 'derived' ? isGenerated(source.of) : source.kind === 'registry' && Object.hasOwn(generators, source.id)
+function registered(source: DatasetSource): Registered | undefined {
+  if (source.kind === 'derived') return registered(source.of)
+  return source.kind === 'registry' ? registry[source.id as DatasetId] : undefined
+}
+
+const isGenerated = (source: DatasetSource): boolean => registered(source)?.kind === 'generated'
+
+/** A corpus is parsed or generated as a whole, which takes much longer than sending its rows. */
+function isCorpus(source: DatasetSource): boolean {
+  const found = registered(source)
+  return found?.kind === 'files' && found.entry.reader === 'corpus'
 }
 
 /** The source of rows that only the driver's process has. It is never read, because `known` finds the rows first. */
