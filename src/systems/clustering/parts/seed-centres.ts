@@ -15,6 +15,8 @@ interface SeedRows extends Pick<Site, 'range' | 'width'> {
   readonly data: Pick<PlacedRows, 'features' | 'scale'>
   /** The weight of each row (default: 1). With weights, all rows are used instead of a sample. */
   readonly weights?: F64 | undefined
+  /** Computes the squared distances of all rows from one of them, for example by a kernel. With it, too, all rows are used. */
+  readonly distancesFrom?: (row: number) => F64
 }
 
 /**
@@ -24,14 +26,14 @@ interface SeedRows extends Pick<Site, 'range' | 'width'> {
  * @see Arthur, Vassilvitskii, "k-means++: The Advantages of Careful Seeding", SODA 2007
  */
 export function seedCentres<Centres extends F32 | F64 = F32>(
-  { data, range, width: d, weights }: SeedRows,
+  { data, range, width: d, weights, distancesFrom }: SeedRows,
   k: number,
   random: Rng,
   seeding: Seeding = 'plain',
   centres = new Float32Array(k * d) as Centres,
 ): Centres {
   const own = range.end - range.start
-  const count = weights ? own : Math.min(own, Math.max(mostRows, 3 * k))
+  const count = weights || distancesFrom ? own : Math.min(own, Math.max(mostRows, 3 * k))
   const rowOf = (n: number): number => (range.start + Math.floor((n * own) / count)) * d
   const copy = (chosen: number, c: number): void => {
     for (let j = 0; j < d; j++) centres[c * d + j] = data.features[rowOf(chosen) + j] * data.scale
@@ -45,9 +47,10 @@ export function seedCentres<Centres extends F32 | F64 = F32>(
       const chosen = nextRow(c, seeding === 'uniform' ? distances.map(Math.sign) : distances, weights, random)
       copy(chosen, c)
       const nearer = new Float64Array(count)
+      const known = distancesFrom?.(chosen)
       let sum = 0
       for (let n = 0; n < count; n++) {
-        nearer[n] = Math.min(distances[n], squaredDistance(data, rowOf(n), centre))
+        nearer[n] = Math.min(distances[n], known ? known[n] : squaredDistance(data, rowOf(n), centre))
         sum += nearer[n] * (weights?.[n] ?? 1)
       }
       if (best === undefined || sum < best.sum) best = { chosen, sum, nearer }

@@ -1,5 +1,8 @@
 /** Chooses initial centres from the rows of all workers. They do not depend on the number of workers. */
+import { kernelsFor } from '../../../base/kernels/load.ts'
 import { arrayConstructor, dtypeOf, type F32, type F64, type NumericArray } from '../../../base/memory/dtype.ts'
+import { allocationBytes } from '../../../base/memory/handle.ts'
+import { Segment } from '../../../base/memory/segment.ts'
 import { rng } from '../../../base/rng.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import { placeOf, visibleRows } from '../../../engine/rows/row-window.ts'
@@ -73,8 +76,15 @@ export function* startsFor(site: StartingSite, ks: readonly number[], seeding?: 
   setOrigin({ features: sample, scale }, d, { start: 0, end: count }, origin)
   const given = site.input.initialCenters
   if (given) return [{ origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }]
-  const features = nearRows({ features: sample, scale }, { start: 0, end: count }, origin, new Float32Array(count * d))
-  const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d, weights }
+  using segment = Segment.create(allocationBytes('float32', count * d) + allocationBytes('float64', count), 'sample for the centres')
+  const features = nearRows({ features: sample, scale }, { start: 0, end: count }, origin, segment.allocate('float32', count * d))
+  const distances = segment.allocate('float64', count)
+  const distancesFrom = (row: number): F64 => {
+    const centre = features.subarray(row * d, (row + 1) * d)
+    kernelsFor(segment).nearer(features, 1, 0, count, centre, d, distances.fill(Number.POSITIVE_INFINITY))
+    return distances
+  }
+  const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d, weights, distancesFrom }
   const starts: Start[] = []
   for (const k of ks) {
     const centres = seedCentres(some, k, rng(site.seed, drawStream), seeding)
