@@ -1,8 +1,9 @@
 /** Trains a network on one worker, without communication. Federated clients and the trials of a search use it. */
 import { textLength } from '../../data/text-length.ts'
+import { blockRange } from '../../base/block-range.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { elementCount, elementsPerSample, type Graph } from '../../nn/graph/graph.ts'
-import type { F32 } from '../../base/memory/dtype.ts'
+import type { F32, F64 } from '../../base/memory/dtype.ts'
 import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
 import { compileByLength } from '../../nn/compile-by-length.ts'
 import type { LossName } from '../../nn/losses.ts'
@@ -112,6 +113,8 @@ export interface Passes {
   readonly proximal?: { readonly mu: number; readonly anchor: F32 }
 }
 
+type Scores = Required<Pick<Judged, 'loss' | 'metric'>>
+
 type TrainingSite = Pick<Site, 'data' | 'judged' | 'kernels' | 'seed' | 'device'> & Partial<Pick<Site, 'now'>>
 
 /** Compiles a network once, and trains or evaluates it on any rows. */
@@ -196,7 +199,12 @@ export class LocalTraining {
   }
 
   /** Computes the loss and the metric on rows of `source`. */
-  *judge(source: PlacedRows, rows: Int32Array): Task<{ readonly loss: number; readonly metric: number }> {
+  *judge(source: PlacedRows, rows: Int32Array): Task<Scores> {
+    return this.#scoresOf(yield* this.#totals(source, rows))
+  }
+
+  /** The summed loss of rows of `source`, their weight, and the tallies of the metric. */
+  *#totals(source: PlacedRows, rows: Int32Array): Task<F64> {
     const { batchSize, metric, loss } = this.#learning
     const tallies = new Float64Array(this.#tally.length)
     const { device } = this.#site
@@ -211,17 +219,27 @@ export class LocalTraining {
     }
     takeBack?.()
     device?.mirror.log.forgetBytes()
-    return { loss: sum / weight, metric: metricOf(metric).value(sum / weight, tallies, weight) }
+    return Float64Array.from([sum, weight, ...tallies])
   }
 
-  /** Evaluates the network on the validation or test rows of the run, if it has any. */
-  *score(): Task<Judged | undefined> {
+  #scoresOf(totals: F64): Scores {
+    const [sum = 0, weight = 0] = totals
+    return { loss: sum / weight, metric: metricOf(this.#learning.metric).value(sum / weight, totals.subarray(2), weight) }
+  }
+
+  /**
+   * Evaluates the network on the validation or test rows of the run, if it has any.
+   * @param together - Divides the rows among the workers. All of them must then call it, with the same parameters
+   */
+  *score(together?: Pick<Site, 'rank' | 'worldSize' | 'sum'>): Task<Judged | undefined> {
     const { judged, now = () => 0 } = this.#site
     if (judged === undefined) return undefined
-    const all = Int32Array.from({ length: judged.rows }, (_, row) => row)
+    const { start, end } = blockRange(judged.rows, together?.worldSize ?? 1, together?.rank ?? 0)
+    const own = Int32Array.from({ length: end - start }, (_, i) => start + i)
     const from = now()
-    const scores = yield* this.judge(judged, all)
-    return { split: judged.split, ...scores, seconds: now() - from }
+    const totals = yield* this.#totals(judged, own)
+    if (together) yield* together.sum(totals)
+    return { split: judged.split, ...this.#scoresOf(totals), seconds: now() - from }
   }
 
   /** Loss and gradient of the batch. */

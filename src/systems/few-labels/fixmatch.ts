@@ -119,7 +119,7 @@ export const fixmatch = defineRoleSystem({
         kernels.scale(decay, average)
         kernels.axpy(1 - decay, w, average)
         const isDue = (step + 1) % Math.ceil(maxSteps / evaluations) === 0 || step + 1 === maxSteps
-        if (!(yield* site.step(loss, saved, isDue && site.rank === 0 ? yield* scoreAverage(training, memory) : 'later'))) break
+        if (!(yield* site.step(loss, saved, isDue ? yield* scoreAverage(site, training, memory) : 'later'))) break
       }
       w.set(average)
       return { state: network.state }
@@ -133,13 +133,13 @@ function ownSamples({ worldSize, rank }: Site, first: number, count: number, str
   return Array.from({ length: end - start }, (_, i) => ({ place: first + start + i, row: 0, strength, label: 0, weight, certainty: 0 }))
 }
 
-/** Evaluates the moving average. `total` is free between steps, so it keeps the parameters meanwhile. */
-function* scoreAverage(training: LocalTraining, memory: Memory): Task<Judged | undefined> {
+/** Evaluates the moving average on all workers. `total` is free between steps, so it keeps the parameters meanwhile. */
+function* scoreAverage(site: Site, training: LocalTraining, memory: Memory): Task<Judged | undefined> {
   const { average, total } = memory
   const parameters = trainedPart(memory)
   total.set(parameters)
   parameters.set(average)
-  const judged = yield* training.score()
+  const judged = yield* training.score(site)
   parameters.set(total)
   return judged
 }

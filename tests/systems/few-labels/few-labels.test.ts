@@ -60,6 +60,19 @@ describe('ssl-fixmatch', () => {
     expect(distance(await learn({ systemOptions, fabric, workers }), await learn({ systemOptions }))).toBeLessThan(1e-5)
   })
 
+  it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('divides the validation rows on %s', slow, async (fabric) => {
+    // One of the four virtual workers gets no row.
+    const features = images(1).features.values.slice(0, 3 * 36)
+    const validation = data.fromArrays({ features, rowShape: [1, 6, 6], target: [0, 1, 1], unlabelled: 'keep' })
+    const scores = async (more: Partial<TrainSpec>) => {
+      const { metrics } = await train({ ...spec, data: images(), validation, until: { steps: 4 }, ...more })
+      return metrics.flatMap((row) => (row.kind === 'evaluation' ? [row.loss!, row.metric] : []))
+    }
+    const alone = await scores({ fabric: 'virtual' })
+    expect(alone).toHaveLength(8)
+    expect(distance(await scores({ fabric, workers: fabric === 'virtual' ? 4 : 2 }), alone)).toBeLessThan(1e-5)
+  })
+
   it.skipIf(!hasMpi())('equals one worker on hybrid', slow, async () => {
     const systemOptions = { threshold: 0.6 }
     const hybrid = await learn({ systemOptions, fabric: 'hybrid', workers: 4, threadsPerProcess: 2 })
