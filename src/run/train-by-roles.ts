@@ -47,7 +47,7 @@ function prepareFor(system: RoleSystem, given: TrainSpec): ReturnType<typeof pre
   const { id, code } = system
   if (system.learns !== 'network')
     throw new ConfigError(
-      `train: ${id} does not train a network on rows — expected a system that does, such as bsp (list its workloads with: tutti systems ${id})`,
+      `train: ${id} does not train a network on rows — expected a system that does, such as bsp (tutti systems ${id} lists the workloads of ${id})`,
     )
   if (code.rows === 'columns' || code.rows === 'stream' || code.rows === 'splits')
     throw new ConfigError(`${id}: a network needs whole, stored rows — expected rows: own, all or single, got ${code.rows} (use fit)`)

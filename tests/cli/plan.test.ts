@@ -31,6 +31,12 @@ it('prints the best systems and a command that runs', async () => {
   expect(ran.exitCode).toBe(0)
 })
 
+it('shows small speeds and the advised approximate systems for a slow link', slow, async () => {
+  const { stdout } = await tutti('plan', ...small, '--network', 'wan')
+  expect(stdout).not.toContain(' 0.00×')
+  for (const system of ['local', 'pwr', 'tern', 'asp']) expect(stdout).toMatch(new RegExp(`^${system} `, 'm'))
+})
+
 it("plans for the user's table and model, and repeats the flags that read it", async () => {
   const file = join(home, 'my table.csv')
   await writeFile(

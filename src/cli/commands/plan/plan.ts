@@ -1,5 +1,5 @@
 import type { Plan, Way } from '../../../run/plan/plan.ts'
-import { choiceOf, isAloneFaster } from '../../../run/plan/choice.ts'
+import { advisedSystems, choiceOf, isAloneFaster } from '../../../run/plan/choice.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { type PlannerName, plannerNames } from '../../../nn/planners/table.ts'
 import { requirePlannable, showMeasuring } from '../../options/chosen-system.ts'
@@ -8,7 +8,7 @@ import { isTrained, refuseFineTuning } from '../run/fine-tune.ts'
 import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions } from '../run/load-workload.ts'
 import { plannedHosts, planOptions, type PlanSettings } from './plan-options.ts'
 import { commandFor } from './command-for.ts'
-import { formatBytes, formatCount, formatPercent, formatSeconds } from '../../../base/text/format.ts'
+import { formatBytes, formatCount, formatPercent, formatRatio, formatSeconds } from '../../../base/text/format.ts'
 import { formatLayers } from './layer-plan.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
 import { networkText } from '../../options/parse-experiment.ts'
@@ -122,7 +122,7 @@ const shownWays = 5
 const columns: readonly Column<Way>[] = [
   { title: 'system', value: ({ system }) => system },
   { title: 'step', value: ({ secondsPerStep }) => formatSeconds(secondsPerStep), align: 'right' },
-  { title: 'speed', value: ({ speedup }) => `${speedup.toFixed(2)}×`, align: 'right' },
+  { title: 'speed', value: ({ speedup }) => `${formatRatio(speedup)}×`, align: 'right' },
   { title: 'busy', value: ({ busy }) => formatPercent(busy, 0), align: 'right' },
   { title: 'memory', value: ({ memoryBytes }) => formatBytes(memoryBytes), align: 'right' },
   { title: 'sent per step', value: ({ bytesPerStep }) => formatBytes(bytesPerStep), align: 'right' },
@@ -151,7 +151,10 @@ function formatPlan(
   const batch = globalBatchSize ? `, with batches of ${formatCount(globalBatchSize)} rows` : ''
   const table = (title: string, rows: readonly Way[]): string[] =>
     rows.length === 0 ? [] : ['', wrapText(title), '', formatTable(rows, columns)]
-  const hidden = Math.max(0, ways.length - shownWays) + Math.max(0, others.length - shownWays) + leftOut.length
+  // The shortest steps often learn the least, so a plan with links also shows the systems that `auto` may advise.
+  const advised = network || hosts ? advisedSystems : []
+  const shownOthers = others.filter(({ system }, at) => all || at < shownWays || advised.includes(system))
+  const hidden = Math.max(0, ways.length - shownWays) + others.length - shownOthers.length + leftOut.length
   const isSlower = isAloneFaster(plan)
   const solo = leftOut.some(({ system }) => system === alone.system) ? [] : [alone]
   return [
@@ -162,7 +165,7 @@ function formatPlan(
       'Systems that train the same model as one worker:',
       [...ways.slice(0, most), ...solo].sort((a, b) => a.secondsPerStep - b.secondsPerStep),
     ),
-    ...table('Systems that train a different model, and may need more steps:', others.slice(0, most)),
+    ...table('Systems that train a different model, and may need more steps:', shownOthers),
     ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
     ...(hosts ? ['', wrapText(choiceOf(plan)?.reason ?? 'No system can train the same model as one worker on these hosts.')] : []),
     ...(isSlower && !hosts
