@@ -11,7 +11,7 @@ import {
   meansOfLabels,
 } from './parts/local-means.ts'
 import { packLabels } from './parts/packed-labels.ts'
-import { distancesPerRow, seedCentres } from './parts/seed-centres.ts'
+import { seedOnAllRows } from './parts/seed-centres.ts'
 import type { F64 } from '../../base/memory/dtype.ts'
 import { permutation } from '../../base/rng.ts'
 import { defineRecord, type RecordOf } from '../../engine/roles/records.ts'
@@ -93,7 +93,7 @@ export const clConsensus = defineRoleSystem({
     return {
       means: layOutLocalMeans(shape, shape.options.k, allocate),
       sample,
-      distances: allocate('float64', distancesPerRow * sampleSize(shape), 'distances'),
+      distances: allocate('float64', 2 * sampleSize(shape), 'distances'),
     }
   },
   roles: {
@@ -150,16 +150,14 @@ function clusterSample(site: ConsensusSite, h: number): Sample {
     drawn[taken++] = row
   }
   const sample = { data: { ...data, features: memory.sample }, kernels }
-  const range = { start: 0, end: drawn.length }
-  const seedRows = { data: sample.data, range, width: d, segment: { kernels, distances: memory.distances } }
   const given = knownCentres(undefined, site.input)
   const labels = new Int32Array(n)
   let inertia = 0
   const byK = triedCounts(options).map((k) => {
     const means = new LocalMeans(sample, memory.means, k)
     if (given) means.startAt(given)
-    else seedCentres(seedRows, k, random, 'greedy', means.centres)
-    inertia = ((means.converge(range, options).at(-1) as number) * n) / drawn.length
+    else seedOnAllRows(sample, drawn.length, means, memory.distances, random)
+    inertia = ((means.converge({ start: 0, end: drawn.length }, options).at(-1) as number) * n) / drawn.length
     for (const [i, label] of means.labels.entries()) labels[drawn[i]] = 1 + label
     return { labels: packLabels(labels, k + 1) }
   })

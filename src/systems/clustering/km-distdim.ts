@@ -3,7 +3,7 @@ import type { RowRange } from '../../data/rows/row-numbers.ts'
 import { type ClusteredColumns, LabelGrid } from './parts/label-grid.ts'
 import { centresState, knownCentres, layOutLocalMeans, LocalMeans, meansOfLabels } from './parts/local-means.ts'
 import { packLabels, unpackLabels } from './parts/packed-labels.ts'
-import { distancesPerRow, seedCentres } from './parts/seed-centres.ts'
+import { seedOnAllRows } from './parts/seed-centres.ts'
 import { shifted } from './parts/shifted.ts'
 import { defineRecord } from '../../engine/roles/records.ts'
 import type { Outcome, State } from '../../engine/roles/role.ts'
@@ -54,7 +54,7 @@ export const kmDistdim = defineRoleSystem({
   options: wholeMeansOptions,
   layOut: (shape, allocate) => ({
     ...layOutLocalMeans({ ...shape, width: Math.ceil(shape.width / shape.worldSize) }, shape.options.k, allocate),
-    distances: allocate('float64', distancesPerRow * shape.rows, 'distances'),
+    distances: allocate('float64', 2 * shape.rows, 'distances'),
   }),
   roles: {
     *holder(site) {
@@ -68,9 +68,8 @@ export const kmDistdim = defineRoleSystem({
       let [local] = localTable.fromState(site.resumed)
       if (local === undefined) {
         const means = new LocalMeans(site, site.memory, k)
-        const segment = { kernels: site.kernels, distances: site.memory.distances }
         if (given) means.startAt(columnsOf(rank).map((at) => given[at]))
-        else seedCentres({ data, range, width: data.width, segment }, k, site.rng(1), 'greedy', means.centres)
+        else seedOnAllRows(site, n, means, site.memory.distances, site.rng(1))
         const inertia = means.converge(range, options).at(-1) as number
         local = { centres: Float64Array.from(means.centres), labels: packLabels(means.labels, k) }
         if (!(yield* site.step(inertia, localTable.toState([local]), 'later'))) return {}

@@ -1,17 +1,12 @@
-import { fallbackKernels } from '../../../base/kernels/fallback.ts'
-import type { Kernels } from '../../../base/kernels/kernels.ts'
-import { arrayConstructor, dtypeOf, type F32, type F64 } from '../../../base/memory/dtype.ts'
+import type { F32, F64 } from '../../../base/memory/dtype.ts'
 import type { Rng } from '../../../base/rng.ts'
-import { dot } from '../../../base/sums.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Site } from '../../../engine/roles/role.ts'
+import type { LocalMeans, MeansRows } from './local-means.ts'
 import { addSparseRow, type ScaledRows, SparseCentres } from './sparse-centres.ts'
 
 /** Size of the sample, unless three rows per cluster are more. With fifty clusters, it still has forty rows of each. */
 const mostRows = 2000
-
-/** The seeding keeps the distances of a row from the chosen centres, from the best candidate, and from the one that it tries. */
-export const distancesPerRow = 3
 
 /** How the rows for the centres are drawn. */
 export type Seeding = 'plain' | 'greedy' | 'uniform'
@@ -20,8 +15,8 @@ interface SeedRows extends Pick<Site, 'range' | 'width'> {
   readonly data: Pick<PlacedRows, 'features' | 'scale'>
   /** The weight of each row (default: 1). With weights, all rows are used instead of a sample. */
   readonly weights?: F64 | undefined
-  /** Kernels whose segment holds the rows, the centres, and {@link distancesPerRow} numbers for each row. They, too, use all rows. */
-  readonly segment?: { readonly kernels: Kernels; readonly distances: F64 }
+  /** Computes the squared distances of all rows from one of them, for example by a kernel. With it, too, all rows are used. */
+  readonly distancesFrom?: (row: number) => F64
 }
 
 /**
@@ -31,50 +26,74 @@ interface SeedRows extends Pick<Site, 'range' | 'width'> {
  * @see Arthur, Vassilvitskii, "k-means++: The Advantages of Careful Seeding", SODA 2007
  */
 export function seedCentres<Centres extends F32 | F64 = F32>(
-  rows: SeedRows,
+  { data, range, width: d, weights, distancesFrom }: SeedRows,
   k: number,
   random: Rng,
   seeding: Seeding = 'plain',
-  centres = new Float32Array(k * rows.width) as Centres,
+  centres = new Float32Array(k * d) as Centres,
 ): Centres {
-  const { data, range, width: d, weights, segment } = rows
   const own = range.end - range.start
-  const count = weights || segment ? own : Math.min(own, Math.max(mostRows, 3 * k))
-  const sample = sampleOf(rows, count)
-  const { kernels, distances } = segment ?? { kernels: fallbackKernels, distances: new Float64Array(distancesPerRow * count) }
-  let [nearest, best, tried] = [0, 1, 2].map((at) => distances.subarray(at * count, (at + 1) * count))
-  nearest.fill(Number.POSITIVE_INFINITY)
+  const count = weights || distancesFrom ? own : Math.min(own, Math.max(mostRows, 3 * k))
+  const rowOf = (n: number): number => (range.start + Math.floor((n * own) / count)) * d
+  const copy = (chosen: number, c: number): void => {
+    for (let j = 0; j < d; j++) centres[c * d + j] = data.features[rowOf(chosen) + j] * data.scale
+  }
+  let distances = new Float64Array(count).fill(Number.POSITIVE_INFINITY)
   for (let c = 0; c < k; c++) {
     const centre = centres.subarray(c * d, (c + 1) * d)
-    const moveTo = (row: number): void => {
-      for (let j = 0; j < d; j++) centre[j] = sample[row * d + j] * data.scale
-    }
     const trials = seeding === 'greedy' && c > 0 ? greedyTrials(k) : 1
-    let [chosen, least] = [0, 0]
+    let best: { chosen: number; sum: number; nearer: typeof distances } | undefined
     for (let trial = 0; trial < trials; trial++) {
-      const row = nextRow(c, seeding === 'uniform' ? nearest.map(Math.sign) : nearest, weights, random)
-      moveTo(row)
-      tried.set(nearest)
-      const plainSum = kernels.nearer(sample, data.scale, 0, count, centre, d, tried)
-      const sum = weights ? dot(tried, weights) : plainSum
-      if (trial === 0 || sum < least) [chosen, least, best, tried] = [row, sum, tried, best]
+      const chosen = nextRow(c, seeding === 'uniform' ? distances.map(Math.sign) : distances, weights, random)
+      copy(chosen, c)
+      const nearer = new Float64Array(count)
+      const known = distancesFrom?.(chosen)
+      let sum = 0
+      for (let n = 0; n < count; n++) {
+        nearer[n] = Math.min(distances[n], known ? known[n] : squaredDistance(data, rowOf(n), centre))
+        sum += nearer[n] * (weights?.[n] ?? 1)
+      }
+      if (best === undefined || sum < best.sum) best = { chosen, sum, nearer }
     }
-    moveTo(chosen)
-    ;[nearest, best] = [best, nearest]
+    copy(best!.chosen, c)
+    distances = best!.nearer
   }
   return centres
 }
 
-/** `count` evenly spaced rows. If these are all rows, they are not copied. */
-function sampleOf({ data: { features }, range, width: d }: SeedRows, count: number): PlacedRows['features'] {
-  const own = range.end - range.start
-  if (own === count) return features.subarray(range.start * d, range.end * d)
-  const sample = new (arrayConstructor(dtypeOf(features)))(count * d) as PlacedRows['features']
-  for (let n = 0; n < count; n++) {
-    const row = range.start + Math.floor((n * own) / count)
-    sample.set(features.subarray(row * d, (row + 1) * d), n * d)
+/** @param at - The position of a row's first value */
+function squaredDistance({ features, scale }: SeedRows['data'], at: number, centre: F32 | F64): number {
+  let sum = 0
+  for (let j = 0; j < centre.length; j++) {
+    const apart = features[at + j] * scale - centre[j]
+    sum += apart * apart
   }
-  return sample
+  return sum
+}
+
+/**
+ * Like {@link seedCentres} with `greedy`, but on the first `count` rows instead of a sample, and by kernels.
+ * @param means - Receives the centres
+ * @param distances - Room for 2·count numbers, in the segment of the kernels
+ */
+export function seedOnAllRows({ data, kernels }: MeansRows, count: number, means: LocalMeans, distances: F64, random: Rng): void {
+  const { features, scale, width: d } = data
+  const [nearest, tried] = [distances.subarray(0, count).fill(Number.POSITIVE_INFINITY), distances.subarray(count, 2 * count)]
+  for (let c = 0; c < means.k; c++) {
+    const centre = means.centres.subarray(c * d, (c + 1) * d)
+    const approach = (row: number, into: F64): number => {
+      for (let j = 0; j < d; j++) centre[j] = features[row * d + j] * scale
+      return kernels.nearer(features, scale, 0, count, centre, d, into)
+    }
+    let [best, least] = [random.integer(count), Number.POSITIVE_INFINITY]
+    for (let trial = 0; c > 0 && trial < greedyTrials(means.k); trial++) {
+      const row = drawRow(nearest, random)
+      tried.set(nearest)
+      const sum = approach(row, tried)
+      if (sum < least) [best, least] = [row, sum]
+    }
+    approach(best, nearest)
+  }
 }
 
 /** The number of rows that greedy k-means++ draws for each centre after the first. */

@@ -11,7 +11,7 @@ import { gatherRows } from '../../shared/gather-rows.ts'
 import { nearRows } from '../../shared/near-rows.ts'
 import { drawing, type Drawn, drawStream, sampleWords } from './drawn-rows.ts'
 import type { CentresInput } from './local-means.ts'
-import { distancesPerRow, seedCentres, type Seeding, seedSparseCentres } from './seed-centres.ts'
+import { seedCentres, type Seeding, seedSparseCentres } from './seed-centres.ts'
 
 /** The initial centres, which are the same on all workers, and the origin of the columns. */
 export interface Start {
@@ -76,16 +76,18 @@ export function* startsFor(site: StartingSite, ks: readonly number[], seeding?: 
   setOrigin({ features: sample, scale }, d, { start: 0, end: count }, origin)
   const given = site.input.initialCenters
   if (given) return [{ origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }]
-  const [numbers, numDistances] = [(count + Math.max(...ks)) * d, distancesPerRow * count]
-  using segment = Segment.create(allocationBytes('float32', numbers) + allocationBytes('float64', numDistances), 'sample for the centres')
-  const rowsAndCentres = segment.allocate('float32', numbers)
-  const range = { start: 0, end: count }
-  const features = nearRows({ features: sample, scale }, range, origin, rowsAndCentres.subarray(0, count * d))
-  const inSegment = { kernels: kernelsFor(segment), distances: segment.allocate('float64', numDistances) }
-  const some = { data: { features, scale: 1 }, range, width: d, weights, segment: inSegment }
+  using segment = Segment.create(allocationBytes('float32', count * d) + allocationBytes('float64', count), 'sample for the centres')
+  const features = nearRows({ features: sample, scale }, { start: 0, end: count }, origin, segment.allocate('float32', count * d))
+  const distances = segment.allocate('float64', count)
+  const distancesFrom = (row: number): F64 => {
+    const centre = features.subarray(row * d, (row + 1) * d)
+    kernelsFor(segment).nearer(features, 1, 0, count, centre, d, distances.fill(Number.POSITIVE_INFINITY))
+    return distances
+  }
+  const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d, weights, distancesFrom }
   const starts: Start[] = []
   for (const k of ks) {
-    const centres = seedCentres(some, k, rng(site.seed, drawStream), seeding, rowsAndCentres.subarray(count * d, (count + k) * d))
+    const centres = seedCentres(some, k, rng(site.seed, drawStream), seeding)
     if (count < site.rows) yield* separateCentres(site, centres, origin)
     starts.push({ origin, centres: Float64Array.from(centres) })
   }
