@@ -13,7 +13,7 @@ const scratch = tempFolder('start')
 
 /** Runs a module in a new process, and returns its output. */
 async function outputOf(code: string): Promise<string> {
-  const { status, stdout, stderr } = await run(process.execPath, ['--input-type=module', '--eval', code], dist, { NODE_OPTIONS: '' })
+  const { status, stdout, stderr } = await run(process.execPath, ['--input-type=module', '--eval', code], scratch, { NODE_OPTIONS: '' })
   expect([status, stderr]).toEqual([0, ''])
   return stdout.trim()
 }
@@ -119,7 +119,6 @@ it('two runs share the thread that refreshes their locks, and it outlasts the fi
     import { existsSync, readFileSync, statSync } from 'node:fs'
     import { setTimeout } from 'node:timers/promises'
     import { data, nn, optim, train } from ${addressOf('index.js')}
-    process.chdir(${JSON.stringify(scratch)})
     process.removeAllListeners('warning')
     let threads = 0
     process.on('worker', () => threads++)
