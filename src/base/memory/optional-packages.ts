@@ -103,11 +103,35 @@ function missingClient(scheme: string, packages: string, cause: unknown): Backen
 /** The packages of `tutti group` and `tutti site`. They are optional, too. */
 const sitePackages = ['aedes', 'mqtt', 'noise-handshake', 'selfsigned', 'valibot', 'ws']
 
-/** Call it before a module of `sites/` is imported. @throws {BackendError} with the command that installs the missing packages */
+/** Call it before a module of `sites/` is imported. @throws {BackendError} with the command that installs the right packages */
 export function requireSitePackages(): void {
   const { resolve } = createRequire(import.meta.url)
   const missing = sitePackages.filter((name) => !resolve.paths(name)?.some((dir) => existsSync(join(dir, name))))
-  if (missing.length === 0) return
+  if (missing.length === 0) return refuseCrashingSodium()
   const fix = `npm install --include=optional ${missing.join(' ')}`
   throw new BackendError(`sites: a package is missing — groups and sites need ${missing.join(', ')} (run ${fix})`, { package: missing[0] })
+}
+
+/**
+ * Since 5.3, sodium-native needs Node-API 10, and an older Node crashes when it loads the binary. package.json therefore asks for 5.2.0,
+ * but a package manager may still give noise-handshake a newer copy.
+ */
+function refuseCrashingSodium(): void {
+  if (Number(process.versions.napi) >= 10) return
+  const version = sodiumVersion()
+  if (version === undefined || version.localeCompare('5.3', 'en', { numeric: true }) < 0) return
+  const fix = 'use a newer Node, or run npm install --save-exact sodium-native@5.2.0'
+  const text = `sites: sodium-native ${version} would crash — expected Node 22.14 or newer, got ${process.versions.node} (${fix})`
+  throw new BackendError(text, { package: 'sodium-native' })
+}
+
+/** The version that noise-handshake would load. Undefined if it is missing, or no longer needed. */
+function sodiumVersion(): string | undefined {
+  try {
+    let require = createRequire(import.meta.url)
+    for (const user of ['noise-handshake', 'sodium-universal']) require = createRequire(require.resolve(user))
+    return (require('sodium-native/package.json') as { version: string }).version
+  } catch {
+    return undefined
+  }
 }
