@@ -102,7 +102,8 @@ export async function installSystemPackages(parts) {
   if (parts.length === 0) return
   process.stderr.write(`installing ${namesOf(parts)} with apt-get (TUTTI_SYSTEM_PACKAGES=0 prevents it) …\n`)
   const updated = await apt(['update'])
-  const wanted = parts.flatMap((part) => part.packages.map(firstAvailable)).filter((name) => name !== undefined)
+  const available = availablePackages()
+  const wanted = parts.flatMap((part) => part.packages).flatMap((choices) => firstAvailable(choices, available) ?? [])
   const newServices = parts.flatMap((part) => part.services ?? []).filter((name) => !hasService(name))
   const installed = wanted.length > 0 && (await apt(['install', '--yes', '--no-install-recommends', ...wanted]))
   for (const name of newServices) turnOff(name)
@@ -127,19 +128,17 @@ function turnOff(service) {
   spawnSync('/usr/sbin/update-rc.d', [service, 'disable'], { stdio: 'ignore' })
 }
 
-function firstAvailable(choices) {
-  for (const choice of choices) {
-    if (!choice.endsWith('.*')) {
-      if (spawnSync('apt-cache', ['show', '--no-all-versions', choice], { stdio: 'ignore' }).status === 0) return choice
-      continue
-    }
-    const names = spawnSync('apt-cache', ['pkgnames', choice.slice(0, -1)], { encoding: 'utf8' })
-      .stdout.trim()
-      .split('\n')
-    const [newest] = names.filter((name) => /\.\d+$/.test(name)).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
-    if (newest !== undefined) return newest
-  }
-  return undefined
+/** One call lists all packages, because each call takes a second in a container, where apt keeps no index. */
+function availablePackages() {
+  const { stdout } = spawnSync('apt-cache', ['pkgnames'], { encoding: 'utf8', maxBuffer: 2 ** 26 })
+  return stdout?.split('\n') ?? []
+}
+
+function firstAvailable(choices, available) {
+  return choices.flatMap((choice) => {
+    const pattern = new RegExp(`^${choice.replace('.*', String.raw`\.\d+`)}$`)
+    return available.filter((name) => pattern.test(name)).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+  })[0]
 }
 
 function hasInitdb(version) {

@@ -16,7 +16,8 @@ function freshMachine() {
   const [bin, calls] = [join(home, 'bin'), join(home, 'calls')]
   mkdirSync(bin, { recursive: true })
   writeFileSync(join(bin, 'apt-get'), `#!/bin/sh\necho "$@" >> '${calls}'\n`, { mode: 0o755 })
-  writeFileSync(join(bin, 'apt-cache'), '#!/bin/sh\n', { mode: 0o755 })
+  const known = 'libdnnl2 libdnnl3.6 libdnnl3.10 libdnnl3.11-dev libopenmpi3 libopenmpi3t64 openmpi-bin'
+  writeFileSync(join(bin, 'apt-cache'), `#!/bin/sh\nprintf '%s\\n' ${known}\n`, { mode: 0o755 })
   for (const name of ['project.mjs', 'system-packages.mjs']) cpSync(join(root, 'scripts', name), join(home, 'scripts', name))
   writeFileSync(
     join(home, 'install.mjs'),
@@ -37,7 +38,7 @@ function freshMachine() {
 }
 
 const question = /Install Open MPI.* with apt-get\?/
-const installed = /install --yes .*openmpi-bin/
+const installed = /install --yes \S+ openmpi-bin libopenmpi3t64( libdnnl3\.10)?\n/
 
 describe.runIf(process.platform === 'linux' && process.getuid?.() === 0 && existsSync('/usr/bin/script'))('as root', () => {
   it('npm run tutti never calls apt-get', () => {
