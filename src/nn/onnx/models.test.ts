@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import onnxProto from 'onnx-proto'
 import * as ort from 'onnxruntime-node'
 import { describe, expect, test } from 'vitest'
+import { installed } from '../../../tests/connections/programs.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { bindShape, elementCount, parameterPrefix } from '../graph/graph.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
@@ -124,9 +125,9 @@ describe.each(models.map(([model, below], i) => ({ name: `${i} ${model.name}`, m
   },
 )
 
-const hasChecker = spawnSync('python3', ['-c', 'import onnx'], { stdio: 'ignore' }).status === 0
+const python = installed('transformers/bin/python')
 
-test.skipIf(!hasChecker)('the official ONNX checker accepts all files', { timeout: 120_000 }, () => {
+test.skipIf(!python)('the official ONNX checker accepts all files', { timeout: 120_000 }, () => {
   const script = [
     'import glob, sys, onnx',
     'files = glob.glob(sys.argv[1] + "/*.onnx")',
@@ -138,7 +139,7 @@ test.skipIf(!hasChecker)('the official ONNX checker accepts all files', { timeou
     '    if foreign or [(o.domain, o.version) for o in model.opset_import] != [("", 17)]: print(file, foreign, model.opset_import)',
     'print(len(files))',
   ].join('\n')
-  const { stdout, stderr } = spawnSync('python3', ['-c', script, folder], { encoding: 'utf8' })
+  const { stdout, stderr } = spawnSync(python!, ['-c', script, folder], { encoding: 'utf8' })
   expect(stderr).toBe('')
   expect(stdout.trim()).toBe(String(models.length))
 })

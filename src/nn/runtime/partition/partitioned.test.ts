@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { skipsWithout } from '../../../../tests/skips-without.ts'
 import { fc } from '../../../../tests/property.ts'
 import { BackendError } from '../../../base/errors.ts'
 import { bindBatch } from '../../graph/bind.ts'
@@ -143,7 +144,7 @@ function expectClose(got: Record<string, Float32Array>, expected: Record<string,
   }
 }
 
-describe.runIf(hasLibrary())('a graph on two backends', () => {
+describe.skipIf(skipsWithout('oneDNN', hasLibrary(), 'npm run setup installs it'))('a graph on two backends', () => {
   test('random nets: values and gradients equal the float64 reference', async () => {
     const nets = fc.tuple(fc.array(fc.constantFrom(...layers), { minLength: 1, maxLength: 7 }), fc.constantFrom(3, 16, 20))
     await fc.assert(
