@@ -9,6 +9,7 @@ import type { CsvLayout, TextRecord } from './detected.ts'
 import { findPoint, numberOf } from './number-text.ts'
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
+import type { SelectingOptions } from './table-options.ts'
 
 /** In order of preference, in case several delimiters fit equally well. */
 const delimiters = ['\t', ';', '|', ',', ' '] as const
@@ -106,10 +107,10 @@ export function withSample(layout: CsvLayout, records: readonly TextRecord[], op
 function settlePoint(
   rows: readonly TextRecord[],
   delimiter: string,
-  { decimal, usualDecimal }: CsvOptions,
+  { decimal, usualDecimal, numberColumns }: CsvOptions & SelectingOptions,
 ): { readonly point: '.' | ','; readonly notes: readonly Assumption[] } {
   if (decimal) return { point: decimal, notes: [] }
-  const { point, example } = pointIn(rows, (usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',')
+  const { point, example } = pointIn(rows, (usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',', numberColumns)
   if (example === undefined) return { point, notes: [] }
   if (usualDecimal) return { point: usualDecimal, notes: [] }
   const other = point === '.' ? ',' : '.'
@@ -118,8 +119,8 @@ function settlePoint(
 }
 
 /** Detects the decimal separator. If the first rows are ambiguous, it looks at all given rows. */
-function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean): ReturnType<typeof findPoint> {
-  const fieldsOf = (some: readonly TextRecord[]): string[] => some.flatMap(({ fields }) => fields)
+function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean, columns?: readonly number[]): ReturnType<typeof findPoint> {
+  const fieldsOf = (some: readonly TextRecord[]): string[] => some.flatMap(({ fields }) => columns?.map((at) => fields[at] ?? '') ?? fields)
   const found = findPoint(fieldsOf(rows.slice(0, comparedRows)), isCommaUsual)
   return found.example === undefined ? found : findPoint(fieldsOf(rows), isCommaUsual)
 }

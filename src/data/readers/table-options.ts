@@ -77,6 +77,8 @@ export interface SelectingOptions extends TableOptions {
   readonly mixed?: readonly number[]
   /** For a model's rows, whose types are all given: the texts that mark a missing value only in columns of numbers and dates. */
   readonly markers?: readonly string[]
+  /** For a model's rows: the only columns whose fields decide the decimal separator (default: all). */
+  readonly numberColumns?: readonly number[]
 }
 
 /** The numbers among the texts of `missingValues`, such as −999. */

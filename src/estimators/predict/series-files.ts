@@ -2,8 +2,8 @@
 import { basename } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
 import { CellFormats } from '../../data/preprocessing/cell-formats.ts'
-import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
-import { namedColumns } from '../../data/preprocessing/column-block.ts'
+import { checkedCells, type ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
+import { namedColumns, type TrainedColumns } from '../../data/preprocessing/column-block.ts'
 import { lackingColumns } from '../../data/preprocessing/column-names.ts'
 import { columnPlaces } from '../../data/preprocessing/column-places.ts'
 import { FoundKeys } from '../../data/preprocessing/found-keys.ts'
@@ -68,6 +68,7 @@ async function* listsIn(path: string, { like, optional }: SeriesInputs, target: 
       names,
       header.map(({ name }) => name),
     )
+  if (header.length > 0 && inFile.includes(undefined)) refuseMisspelled(path, [...header.map(({ name }) => name), ...inFile], like)
   for await (const row of keptRows(
     path,
     inFile.filter((name) => name !== undefined),
@@ -75,6 +76,15 @@ async function* listsIn(path: string, { like, optional }: SeriesInputs, target: 
     {},
   ))
     yield inFile.map((name) => (name === undefined ? null : (row[name] ?? row[`column${name}`])))
+}
+
+/** Checks the names of a table like the keys of its first row. @throws {DataError} if one looks like the name of an absent column */
+function refuseMisspelled(path: string, names: readonly (string | undefined)[], like: TrainedColumns): void {
+  try {
+    checkedCells([Object.fromEntries(names.flatMap((name) => (name === undefined ? [] : [[name, null]])))], like)
+  } catch (error) {
+    throw inWhole(error, 0, path)
+  }
 }
 
 /** The target may be given by its number. Without a header, the other columns are called `x0`, `x1`, … */

@@ -228,6 +228,7 @@ async function columnOptions(
   if (!options.dates) for (const [at, column] of dated.entries()) noteOrder(column!, orders[at], notes)
   return {
     markers: markersOf(like),
+    numberColumns: columnsOf((column) => column !== undefined && !column.words && !column.date),
     categorical: columnsOf((column) => column?.words !== undefined),
     // Without names, columns are matched by position, so none may be ignored.
     ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),
