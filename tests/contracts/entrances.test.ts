@@ -1,10 +1,7 @@
 /** The same rows get the same answers, notes and refusals from the library and from every command, as docs/predictions.md says. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import {
   data,
-  type LoadedModel,
   LogisticRegression,
   load,
   nn,
@@ -12,86 +9,13 @@ import {
   Pipeline,
   RandomForestClassifier,
   Ridge,
-  TrainedModel,
   train,
   VotingClassifier,
 } from '../../dist/index.js'
-import { tutti } from '../cli/run-command.ts'
-import { serve } from '../cli/start-server.ts'
 import { slow, slowExcept } from '../slow.ts'
-import { tempFolder } from '../temp-folder.ts'
+import { command, entrancesOf, type Outcome, plain, type Row, rowFiles } from './entrances.ts'
 
-type Row = Record<string, unknown>
-type Outcome = { answers?: unknown[]; notes?: string[]; error?: string }
-
-const home = tempFolder('entrances')
-const at = (name: string): string => join(home, name)
-
-function write(name: string, text: string): string {
-  writeFileSync(at(name), text)
-  return at(name)
-}
-
-const jsonLines = (rows: readonly unknown[]): string => write('new.jsonl', rows.map((row) => JSON.stringify(row)).join('\n'))
-const json = (rows: readonly unknown[]): string => write('new.json', JSON.stringify(rows))
-
-function csv(rows: readonly Row[], name = 'new.csv'): string {
-  const field = (cell: unknown): string => (String(cell).includes(',') ? `"${cell}"` : String(cell ?? ''))
-  return write(name, [Object.keys(rows[0]!), ...rows.map((row) => Object.values(row).map(field))].join('\n'))
-}
-
-const command = async (...args: string[]) => JSON.parse((await tutti(...args, '--json')).stdout)
-
-async function made(name: string, ...args: string[]): Promise<string> {
-  const { exitCode, stderr } = await tutti(...args, '--workers', '1', '--out', at(name))
-  expect(exitCode, stderr).toBe(0)
-  return at(name)
-}
-
-function saved(name: string, model: { save(path: string): void }): string {
-  model.save(at(name))
-  return at(name)
-}
-
-/** An error without the names of its command and its file. */
-const plain = (message: string): string => message.replaceAll(/^\w+: | of new\.\w+, counted from 0,?/g, '')
-
-/** Opens a model in the library and in a server. */
-function entrancesOf(make: () => Promise<string> | string) {
-  let path: string
-  let model: LoadedModel
-  // The last digits of a network's answers depend on the size of its batch, so all entrances get that of the server.
-  const isNetwork = (): boolean => model instanceof TrainedModel
-  let server: Awaited<ReturnType<typeof serve>>
-  beforeAll(async () => {
-    path = await make()
-    model = await load(path)
-    server = await serve(path)
-    return () => void server.child.kill('SIGKILL')
-  })
-  function outcomeOf({ error, predictions, notes = [] }: ReturnType<typeof JSON.parse>): Outcome {
-    if (error) return { error: plain(error.message ?? error) }
-    const answerOf = ({ classes, values, forecast }: ReturnType<typeof JSON.parse>) =>
-      classes ? { prediction: classes[0].class, probability: classes[0].probability } : { prediction: forecast ?? values[0] }
-    return { answers: predictions.map(answerOf), notes }
-  }
-  return {
-    async library(rows: readonly unknown[]): Promise<Outcome> {
-      const notes: string[] = []
-      return model.predictRows(rows as Row[], { onNote: (text) => notes.push(text), ...(isNetwork() && { batchSize: 16 }) }).then(
-        (all) => ({ answers: all.map(({ prediction, probability }) => ({ prediction, probability })), notes }),
-        (error: Error) => ({ error: plain(error.message) }),
-      )
-    },
-    async served(rows: readonly unknown[]): Promise<Outcome> {
-      const response = await server.post(rows)
-      expect(response.status).toBe(response.error ? 400 : 200)
-      return outcomeOf(response)
-    },
-    predicted: async (file: string) => outcomeOf(await command('predict', path, file, ...(isNetwork() ? ['--batch-size', '16'] : []))),
-    run: (name: string, ...args: string[]) => command(name, path, ...args),
-  }
-}
+const { at, csv, json, jsonLines, made, saved } = rowFiles('entrances')
 
 const customers = Array.from({ length: 120 }, (_, n) => ({
   age: 20.1 + ((n * 7) % 41),
@@ -291,6 +215,22 @@ it('an estimator without preprocessing reads a file with names, with codes or wi
     expect((await command('predict', saved('ridge.safetensors', model), csv([row]))).predictions).toEqual([{ values: [prediction] }])
 })
 
+it.each([
+  ['1.5', '1,250', '1,5', 1250],
+  ['1,5', '1,250', '1.10', 1.25],
+])('after training with %s, an unused column or a category does not change %s in CSV', async (usual, weight, other, value) => {
+  const rows = customers.map((_, n) => ({ weight: `${n}${usual}`, version: n % 2 ? other : 'new', price: 10 * n }))
+  const model = await new Pipeline(['auto', new Ridge()]).fit(
+    await data.readFile(csv(rows), { decimal: usual[1] as '.', categorical: ['version'] }),
+    how,
+  )
+  for (const more of [{ version: 'new', unused: other }, { version: other }]) {
+    const [{ prediction }] = await model.predictRows({ weight: value, ...more }, { onNote() {} })
+    const { predictions } = await command('predict', saved('weights.safetensors', model), csv([{ weight, ...more }]))
+    expect(predictions).toEqual([{ values: [prediction] }])
+  }
+})
+
 it('--missing-values also marks a known category in JSON', async () => {
   const model = saved('marked.safetensors', await pipeline().fit(table, how))
   const { predictions } = await command('predict', model, json([good, { ...good, region: null }]), '--missing-values', 'south')
@@ -334,6 +274,26 @@ describe('a forecaster', slow, () => {
     expect(await predicted(csv(newer.map((row) => ({ SHOP: row.shop, Day: row.day, Units: row.units }))))).toEqual(await library(newer))
     expect(await served([])).toEqual(await library([]))
     expect((await library([])).answers).toHaveLength(3)
+  })
+})
+
+describe('a forecaster with a known column, whose rows may lack the target', slow, () => {
+  const days = Array.from({ length: 62 }, (_, n) => ({
+    day: new Date(Date.UTC(2026, 0, 1 + n)).toISOString().slice(0, 10),
+    price: 1 + (n % 3),
+    units: (n % 7) + n / 8,
+  }))
+  const flags = ['--time', 'day', '--known', 'price', '--horizon', '2', '--trials', '1']
+  const { library, predicted } = entrancesOf(() => made('known', 'fit', csv(days.slice(0, 60), 'prices.csv'), ...flags))
+
+  it.each([
+    ['unit', /row 0 lacks column units .*rename unit to units/],
+    ['comment', /^$/],
+  ])('treats a column %s in CSV like a key', async (name, error) => {
+    const rows = days.slice(60).map(({ units, ...others }) => ({ ...others, [name]: units }))
+    const expected = await library(rows)
+    expect(expected.error ?? '').toMatch(error)
+    expect(await predicted(csv(rows))).toEqual(expected)
   })
 })
 

@@ -4,12 +4,11 @@ import { note } from '../../base/warn.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import { excerpt, faultAt } from '../files/file-fault.ts'
 import { Letters, textBytes } from '../files/text-bytes.ts'
-import type { ReadContext } from '../read-context.ts'
 import { findReader } from '../readers/find-reader.ts'
 import { listNotes } from '../readers/line-notes.ts'
 import { textLines } from '../readers/text-lines.ts'
 import { warnOfUnused } from '../readers/unused-options.ts'
-import { cellBlocks } from '../tables/cell-blocks.ts'
+import { type CellContext, cellBlocks } from '../tables/cell-blocks.ts'
 import { rowsOfCells } from '../tables/cells.ts'
 import { textOf } from '../tables/columns.ts'
 
@@ -32,7 +31,7 @@ export interface NodeLine {
 export async function* nodeLines(
   path: string,
   options: LineOptions,
-  context: ReadContext,
+  context: CellContext,
   mayHaveSpaces: boolean,
 ): AsyncGenerator<NodeLine[]> {
   const { id } = await findReader(path)
@@ -51,8 +50,11 @@ export async function* nodeLines(
     throw faultAt({ area: 'edges', path }, 'the format has no edges', 'two nodes in each row', id, 'check the path')
   let line = 1
   for await (const { names, cellsAt } of cellBlocks(path, present({ sheet: options.sheet }), context))
-    yield rowsOfCells(names.map((_, at) => cellsAt(at))).map((row) => ({ fields: row.map(textOf), line: line++, names }))
+    yield rowsOfCells(names.map((_, at) => cellsAt(at))).map((row) => ({ fields: row.map(fieldOf), line: line++, names }))
 }
+
+/** A list or an object names no node. */
+const fieldOf = (cell: unknown): string => (Array.isArray(cell) || (cell as object | null)?.constructor === Object ? '' : textOf(cell))
 
 /** The bytes after the last ASCII character of a piece wait for the next one, because they may be half a letter. */
 async function* asUtf8(pieces: AsyncIterable<Uint8Array>, letters: Letters): AsyncGenerator<Uint8Array> {

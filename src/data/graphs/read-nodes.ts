@@ -66,7 +66,7 @@ export async function readNodes(path: string, reading: NodeReading, context: Rea
 async function addFile(nodes: NameCodes, path: string, reading: NodeReading, context: ReadContext): Promise<Layout | undefined> {
   const { width, rows = Number.POSITIVE_INFINITY } = reading
   let layout: Layout | undefined
-  for await (const block of nodeLines(path, reading, context, width === 1)) {
+  for await (const block of nodeLines(path, reading, { ...context, known: reading.known?.columns }, width === 1)) {
     throwIfAborted(context.signal)
     if (block.length === 0) continue
     layout ??= layoutOf(block, reading)

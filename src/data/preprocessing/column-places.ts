@@ -17,3 +17,12 @@ export function columnPlaces(given: Named, wanted: Named): number[] {
   for (const [name, at] of ofWanted) if (places[at] === -1) places[at] = ofGiven.get(name) ?? -1
   return places
 }
+
+/** Gives a row the names that it has only in another letter case. */
+export function respelled<Row extends object>(row: Row, names: readonly string[]): Row {
+  if (names.every((name) => Object.hasOwn(row, name))) return row
+  const entries = Object.entries(row)
+  const [given, wanted] = [Object.keys(row), names].map((all) => all.map((name) => ({ name })))
+  for (const [at, place] of columnPlaces(given, wanted).entries()) if (place >= 0) entries[place][0] = names[at]
+  return Object.fromEntries(entries) as Row
+}

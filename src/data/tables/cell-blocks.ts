@@ -1,6 +1,7 @@
 /** Reads the cells of a table as they are in the file, unlike the readers of datasets, which convert them to numbers. */
 import { ConfigError } from '../../base/errors.ts'
 import { currentParts } from '../files/part-files.ts'
+import { respelled } from '../preprocessing/column-places.ts'
 import type { CsvOptions } from '../readers/csv-options.ts'
 import { csvRecords, type RecordBlock, type RecordSource } from '../readers/csv-records.ts'
 import { recordsOf } from '../readers/json.ts'
@@ -41,6 +42,8 @@ export interface CellContext extends ReadContext {
   readonly folderKeys?: readonly string[] | undefined
   /** The only columns whose cells are needed (default: all). */
   readonly needed?: readonly string[] | undefined
+  /** The columns of a model. A JSON record may have them in another letter case, and its cell is undefined if it lacks one. */
+  readonly known?: readonly string[] | undefined
 }
 
 const commonTypeOf = <Cell>(cells: readonly Cell[], typeOf: (cell: Cell) => Column['type']) => ({
@@ -142,13 +145,16 @@ async function* sheetCells(path: string, options: XlsxOptions): AsyncGenerator<C
   }
 }
 
-async function* jsonCells(path: string, context: ReadContext): AsyncGenerator<CellBlock> {
+async function* jsonCells(path: string, context: CellContext): AsyncGenerator<CellBlock> {
+  const { known = [] } = context
+  const cellOf = (record: Record<string, unknown>, name: string): unknown =>
+    Object.hasOwn(record, name) ? record[name] : known.includes(name) ? undefined : null
   for await (const block of recordsOf(path, context)) {
-    const records = block.records.map((record) => Object(record) as Record<string, unknown>)
+    const records = block.records.map((record) => respelled(Object(record) as Record<string, unknown>, known))
     const keys = new Set<string>()
     for (const record of records) for (const key in record) keys.add(key)
     const names = [...keys]
-    const valuesAt = (at: number): unknown[] => records.map((record) => (Object.hasOwn(record, names[at]) ? record[names[at]] : null))
+    const valuesAt = (at: number): unknown[] => records.map((record) => cellOf(record, names[at]))
     yield detecting(names, records.length, valuesAt, typeOfValue)
   }
 }

@@ -21,14 +21,18 @@ export async function answerList(
   const size = blockRowsOf(model)
   const formats = new CellFormats()
   let start = 0
+  const blockOf = (some: readonly unknown[]): Block => {
+    if (inputs.kind === 'texts') return { rows: some.length, values: some as readonly string[] }
+    return inputs.kind === 'files' ? contentOf(some[0], start, inputs.media, notes) : readRows(inputs, some, notes, formats)
+  }
   try {
+    // All rows together decide which key has the texts.
+    const given = inputs.kind === 'texts' ? readTexts(inputs, rows, notes).values : rows
     if (inputs.kind === 'columns' && rows.length > size)
       while (start < rows.length && !decideDates(inputs.like, rows.slice(start, start + size), formats)) start += size
     for (start = 0; start === 0 || start < rows.length; start += size) {
       if (start > 0) await setImmediate()
-      const some = rows.slice(start, start + size)
-      const block = inputs.kind === 'files' ? contentOf(some[0], start, inputs.media, notes) : readRows(inputs, some, notes, formats)
-      onAnswers(await answerBlock(model, block, options, notes))
+      onAnswers(await answerBlock(model, blockOf(given.slice(start, start + size)), options, notes))
     }
   } catch (error) {
     throw inWhole(error, start)
@@ -36,7 +40,7 @@ export async function answerList(
 }
 
 function blockRowsOf({ inputs, task }: Answerer): number {
-  // The random numbers of a generated text depend on its place in the block.
+  // A file or a generated text may take seconds.
   if (inputs.kind === 'files' || task === 'texts') return 1
   if (inputs.kind === 'texts') return 64
   return 'width' in inputs ? blockRowsFor(inputs.width, inputs.kind === 'numbers' ? 256 : 1024) : Number.POSITIVE_INFINITY

@@ -11,6 +11,7 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import type { RowOptions } from './row-blocks.ts'
 import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
+import { respelled } from '../../data/preprocessing/column-places.ts'
 import { hasRecords, mapRecords } from './record-blocks.ts'
 import { sampledRows } from '../../data/readers/column-table.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
@@ -54,7 +55,7 @@ export async function planKept(path: string, keep: readonly string[], given: Row
 /** Reads the kept columns in blocks. */
 export async function* keptTexts(plan: KeptPlan, context: ReadContext, windowRows = usualWindow): AsyncGenerator<KeptTexts> {
   if (await isSeparatedText(plan.path, context)) yield* keptFields(plan, context)
-  else if (context.split?.reader === 'json') yield* keptOfRecords(plan, context)
+  else if ((await findReader(plan.path, context)).id === 'json') yield* keptOfRecords(plan, context, windowRows)
   else yield* keptOfFile(plan, context, context.split ? undefined : windowRows)
 }
 
@@ -73,15 +74,16 @@ export async function* keptRows(
   }
 }
 
-/** A split may lack a key in all its records, which the reader of tables would refuse. */
-function keptOfRecords({ path, keep }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {
-  const textIn = (record: unknown, name: string): string => {
-    const value = Object.hasOwn(Object(record), name) ? (record as Record<string, unknown>)[name] : undefined
+/** A key may have another letter case, and a split may lack it in all its records. The reader of tables accepts neither. */
+function keptOfRecords({ path, keep }: KeptPlan, context: ReadContext, windowRows: number): AsyncGenerator<KeptTexts> {
+  const textIn = (record: Readonly<Record<string, unknown>>, name: string): string => {
+    const value = Object.hasOwn(record, name) ? record[name] : undefined
     return Number.isNaN(value) ? '' : textOf(value).trim().normalize('NFC')
   }
-  return mapRecords(path, usualWindow, context, (records) =>
-    Object.fromEntries(keep.map((name) => [name, { values: records.map((record) => textIn(record, name)) }])),
-  )
+  return mapRecords(path, windowRows, context, (given) => {
+    const records = given.map((record) => respelled(Object(record) as Record<string, unknown>, keep))
+    return Object.fromEntries(keep.map((name) => [name, { values: records.map((record) => textIn(record, name)) }]))
+  })
 }
 
 async function* keptFields({ path, keep, options: given }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {

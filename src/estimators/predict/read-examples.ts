@@ -1,15 +1,19 @@
 /** Reads prompts and answers from a file. The readers of datasets would trim them, and take an answer such as `None` for a missing value. */
 import { basename } from 'node:path'
 import { DataError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { counted, joinWords } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTextFile } from '../../data/files/text-file.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
+import { looseName } from '../../data/preprocessing/column-places.ts'
+import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
+import { firstNamed } from '../../data/text-column.ts'
 import { conversationIn, isChatCell, promptText, unreadableMessages } from '../../data/conversation.ts'
 import { cached } from '../../nn/cached.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
@@ -30,32 +34,38 @@ export interface ExampleReading extends FileReading {
   /** Read only the first rows. */
   readonly rows?: number | undefined
   readonly note: (line: string) => void
+  /** Counts the rows that lack their prompt. */
+  readonly notes?: RowNotes
 }
 
 /**
- * @param known - The columns that the model has learned from
+ * @param trained - The columns that the model has learned from
  * @returns the rows that have an answer, with all columns as categories. Undefined if the file has no prompts and answers
  * @throws {DataError} naming a row that cannot be read
  */
 export async function readExamples(
   path: string,
-  known: Pick<TextJSON, 'column' | 'answerColumn'>,
+  trained: Pick<TextJSON, 'column' | 'answerColumn'>,
   reading: ExampleReading,
 ): Promise<{ readonly rows: Dataset; readonly columns: ExampleColumns } | undefined> {
-  const { isRequired, ignore = [], rows: most = Number.POSITIVE_INFINITY, note } = reading
+  const { isRequired, ignore = [], rows: most = Number.POSITIVE_INFINITY, note, notes } = reading
   if (!isRequired && (isTextFile(path) || !tableFormats.includes((await findReader(path)).id))) return undefined
   // Only columns that are given by number may lack a header.
   const text = reading.text ?? (isRequired ? (reading.target ?? 'prompt') : undefined)
-  const { names: all, options } = await openTable(path, { ...reading, text, trainedOn: known.column, isPrompt: true, note() {} })
+  const { names: all, options } = await openTable(path, { ...reading, text, trainedOn: trained.column, isPrompt: true, note() {} })
   const ignored = ignore.map((column) => all[columnIndex('--ignore', column, all.length, all)])
   const names = all.filter((name) => !ignored.includes(name))
+  const [column, answerColumn] = [trained.column, trained.answerColumn].map((name) => name && (firstNamed(all, [name]) ?? name))
+  const known = present({ column, answerColumn })
 
   let columns: ExampleColumns | undefined
   const cells: string[][] = []
   let row = 0
-  for await (const record of cellRecords(path, options, { needed: names })) {
+  for await (const record of cellRecords(path, options, { needed: names, known: Object.values(known) })) {
     columns ??= chooseColumns(all, reading, known, (name) => isChatCell(textOf(record[name]), name))
     if (!columns || (!isRequired && Object.values(columns).some((name) => ignored.includes(name)))) return undefined
+    notes?.checked(1)
+    if (record[columns.column] === undefined) notes?.lacks(columns.column, undefined)
     try {
       if (hasAnswer(record, columns, row)) cells.push(names.map((name) => cellText(record[name])))
     } catch (error) {
@@ -78,7 +88,8 @@ export async function readExamples(
   }
   const used = Object.values(columns)
   if (cells.length < row) note(shownText(`${file}: leaving out ${counted(row - cells.length, 'row')} without an answer`))
-  if (names.some((name) => !used.includes(name) && name !== 'tools')) note(shownText(`the model reads only ${joinWords(used)} of ${file}`))
+  const isUnused = (name: string): boolean => !used.map(looseName).includes(looseName(name)) && name !== 'tools'
+  if (names.some(isUnused)) note(shownText(`the model reads only ${joinWords(used)} of ${file}`))
   return { rows: asCategories(file, names, cells), columns }
 }
 

@@ -1,6 +1,7 @@
 import { basename } from 'node:path'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
+import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { answerer } from '../../nn/inference/answerer.ts'
 import { scoreAnswers } from '../../nn/inference/generation/score-answers.ts'
 import { type ScoreOptions, scoreTokens } from '../../nn/inference/generation/score-tokens.ts'
@@ -30,7 +31,7 @@ export type ScoringPass = <Result>(title: string, work: (options: ScoreOptions) 
 export async function scoreTexts(
   trained: TrainedModel,
   path: string,
-  reading: Omit<ExampleReading, 'isRequired'> & { readonly generate?: boolean; readonly tokens?: number },
+  reading: Omit<ExampleReading, 'isRequired'> & { readonly generate?: boolean; readonly tokens?: number; readonly notes: RowNotes },
   pass: ScoringPass,
 ): Promise<TextScores> {
   const [{ model }, text, file] = [trained, trained.table.text!, basename(path)]
@@ -60,6 +61,8 @@ export async function scoreTexts(
   }
   if (!generates) return scores
   const limit = present({ tokens: reading.tokens })
-  const { bleu, exactMatch } = await pass('answers', (options) => scoreAnswers(trained[answerer](), examples!, { ...options, ...limit }))
+  const { bleu, exactMatch } = await pass('answers', (options) =>
+    scoreAnswers(trained[answerer](), examples!, { ...options, ...limit }, reading.notes),
+  )
   return { ...scores, bleu, exactMatch }
 }

@@ -20,6 +20,8 @@ export function noQuery(within: string, row: number, table = 'the input'): DataE
   return new DataError(faultText(what, `a value of ${within}`, 'none', 'fill it in, or remove the row'))
 }
 
+export const oneQueryNote = (within: string): string => `the rows have no ${within}, so they are ranked as one query`
+
 /** The position of the column of the queries, or −1. Its name is matched like that of a feature. */
 export function queryPlace(names: readonly string[], within: string): number {
   const columns = names.map((name) => ({ name }))

@@ -18,7 +18,7 @@ import { plainAnswers } from '../predict/jobs/plain-answers.ts'
 import type { RowJob } from '../predict/jobs/row-job.ts'
 import type { Source } from '../predict/jobs/sources.ts'
 import { headerOf, keptTexts, planKept } from '../predict/kept-columns.ts'
-import { noQuery, queryPlace } from './query-column.ts'
+import { noQuery, oneQueryNote, queryPlace } from './query-column.ts'
 
 const isPosition = (within: string): boolean => /^\d+$/.test(within)
 
@@ -80,7 +80,7 @@ export async function* rankedAnswers(
 ): AsyncGenerator<Encoded> {
   const files = sources.map(({ path }) => path)
   const queries = await readQueries(job, files, within, reading)
-  if (!queries) job.notes.say(`the rows have no ${within}, so they are ranked as one query`)
+  if (!queries) job.notes.say(oneQueryNote(within))
   const { kept, blocks, values } = await plainAnswers(job, sources, reading)
   const ranks = ranksWithin(queries?.codes ?? new Int32Array(values.length), values)
   const name = isPosition(within) ? `column${within}` : within

@@ -1,11 +1,13 @@
 import { readSaved } from '../../base/files/read-saved.ts'
 import { buildFromSafetensors, decodeSafetensors, encodeSafetensors } from '../../base/files/safetensors.ts'
+import { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { ranksWithin } from '../../data/rows/queries.ts'
-import { listOfRows } from '../../nn/inference/predict-rows.ts'
+import { answerer } from '../../nn/inference/answerer.ts'
+import { giveNotes, listOfRows } from '../../nn/inference/predict-rows.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
-import { queriesOfRows } from './query-column.ts'
+import { oneQueryNote, queriesOfRows } from './query-column.ts'
 
 /** A regressor whose predictions order the rows of each query. Its file is that of a pipeline, with the note `within`. */
 export class Ranker extends Pipeline {
@@ -31,13 +33,22 @@ export class Ranker extends Pipeline {
   /** Predicts the score of each row, and its rank in its query, from 1. Rows without the column {@link within} form one query. */
   override async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<(Prediction & { readonly rank: number })[]> {
     const predictions = await super.predictRows(rows, options)
-    return this.withRanks(listOfRows(rows), predictions, ({ prediction }) => prediction as number)
+    const notes = new RowNotes()
+    const ranked = this.withRanks(listOfRows(rows), predictions, ({ prediction }) => prediction as number, notes)
+    await giveNotes(notes, this[answerer](), options.onNote)
+    return ranked
   }
 
   /** @internal */
-  withRanks<Each>(rows: unknown, predictions: readonly Each[], scoreOf: (prediction: Each) => number): (Each & { rank: number })[] {
-    const queries = queriesOfRows(rows, this.within) ?? new Int32Array(predictions.length)
-    const ranks = ranksWithin(queries, predictions.map(scoreOf))
+  withRanks<Each>(
+    rows: unknown,
+    predictions: readonly Each[],
+    scoreOf: (prediction: Each) => number,
+    notes: RowNotes,
+  ): (Each & { rank: number })[] {
+    const queries = queriesOfRows(rows, this.within)
+    if (!queries && predictions.length > 0) notes.say(oneQueryNote(this.within))
+    const ranks = ranksWithin(queries ?? new Int32Array(predictions.length), predictions.map(scoreOf))
     return predictions.map((prediction, row) => ({ ...prediction, rank: ranks[row] }))
   }
 

@@ -11,7 +11,7 @@ import { upTo } from '../../base/up-to.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { ScoreModel } from './workload.ts'
 import { throwIfAborted } from '../../base/abort.ts'
-import { answerer } from '../../nn/inference/answerer.ts'
+import { answerer, notesFor } from '../../nn/inference/answerer.ts'
 import { decodeUncached } from '../../nn/inference/generation/decode-uncached.ts'
 import { sampleToken } from '../../nn/inference/generation/sample-token.ts'
 import { scoreAnswers } from '../../nn/inference/generation/score-answers.ts'
@@ -35,9 +35,13 @@ function scoredBy(translateAll: Translate): ScoreModel {
 }
 
 /** For the user's pairs of texts. */
-export const scorePairs = scoredBy((model, test, signal) =>
-  scoreAnswers(model[answerer](), examplesOf(test, columnsOfExamples(test, model.table.text!)!), { intraOpThreads: 1, signal }),
-)
+export const scorePairs = scoredBy(async (model, test, signal) => {
+  const examples = examplesOf(test, columnsOfExamples(test, model.table.text!)!)
+  const notes = notesFor(model[answerer]())
+  const scores = await scoreAnswers(model[answerer](), examples, { intraOpThreads: 1, signal }, notes)
+  notes.warn(model)
+  return scores
+})
 
 /** For `multi30k`. The references come from the file, because the targets of the rows lack all words outside the vocabulary. */
 export const scoreTranslations = scoredBy(async (model, test, signal) => {

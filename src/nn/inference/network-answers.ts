@@ -5,9 +5,10 @@ import type { Predictions } from '../predictor.ts'
 import { labelProbabilities, scoresOf } from '../scores.ts'
 import type { ModelTable } from './model-rows.ts'
 import type { Answers } from './prediction.ts'
-import { type Answerer, type AnswerOptions, columnInputs, type Inputs, type NumberInputs } from './answerer.ts'
+import { type Answerer, type AnswerOptions, type Block, columnInputs, type Inputs, type NumberInputs } from './answerer.ts'
 import { generates } from './generation/generates.ts'
 import { namedColumns } from '../../data/preprocessing/column-block.ts'
+import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { namedInputs } from './match-arrays.ts'
 import { areFiles, mediaOf } from '../media/media-of.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
@@ -28,10 +29,13 @@ export function networkClasses({ model, table: { classes, origin, labels, isRegr
   return dims === 1 && width > 1 ? upTo(width).map((at) => classes?.[at] ?? at) : undefined
 }
 
+/** The rows in the form that the method `predict` of a network takes. */
+export const rowsOfBlock = (block: Block): object => ('given' in block ? block.given : 'values' in block ? block.values : block)
+
 /** @param predict - The method `predict` of the network */
 export function networkAnswerer(
   network: Network,
-  predict: (rows: never, options: AnswerOptions['network']) => Promise<Predictions>,
+  predict: (rows: never, options: AnswerOptions['network'], notes: RowNotes) => Promise<Predictions>,
 ): Answerer {
   const { model, table } = network
   const classes = networkClasses(network)
@@ -48,15 +52,15 @@ export function networkAnswerer(
     task: generates(network) ? 'texts' : table.policy || table.labels || media?.target ? 'other' : classes ? 'classes' : 'values',
     classes,
     async answer(block, options, notes) {
-      const given = 'given' in block ? block.given : 'values' in block ? block.values : block
+      const given = rowsOfBlock(block)
       if (media && ('files' in block || areFiles(given, media))) {
         const { answerFiles, filesOfRows } = await import('../media/file-answers.ts')
         const named = 'files' in block ? block : { files: filesOfRows(given as unknown[], media) }
-        const compute = async (rows: Float32Array) => (await predict(rows as never, options.network)).values
+        const compute = async (rows: Float32Array) => (await predict(rows as never, options.network, notes)).values
         const answers = await answerFiles(named, media, options, notes, compute)
         return { ...answers, ...meaningOf(answers.values, options) }
       }
-      const { shape, values, texts } = await predict(given as never, options.network)
+      const { shape, values, texts } = await predict(given as never, options.network, notes)
       return { rows: shape[0] ?? 0, values, ...(texts ? { texts } : meaningOf(values, options)) }
     },
   }

@@ -31,9 +31,14 @@ export async function predictRowsOf(
   // A network joins its rows into one array, so it would divide rows of a wrong length differently.
   if (answers.rows !== count && !isSeries && (isDataset(list) || kinds.array.fits(list[0])))
     throw new ShapeError(`predictRows: the rows have the wrong length — expected values for ${count} rows, got ${answers.rows}`)
+  await giveNotes(notes, model, onNote)
+  return predictionsOf(answers)
+}
+
+/** Without `onNote`, the notes become warnings of the model. */
+export async function giveNotes(notes: RowNotes, model: Answerer, onNote?: PredictOptions['onNote']): Promise<void> {
   if (onNote) for (const line of notes.lines()) await onNote(line)
   else notes.warn(model.inputs.kind === 'columns' ? model.inputs.like : model)
-  return predictionsOf(answers)
 }
 
 function blockOf(inputs: Inputs, given: object, notes: RowNotes): Block {

@@ -1,7 +1,6 @@
 import { throwIfAborted } from '../../base/abort.ts'
 import { arrayConstructor, type F32 } from '../../base/memory/dtype.ts'
-import type { Dataset } from '../../data/dataset.ts'
-import { blocks } from '../../data/rows/blocks.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { unlabelled } from '../../data/rows/unlabelled.ts'
 import { compileByLength } from '../compile-by-length.ts'
 import { parameterPrefix } from '../graph/graph.ts'
@@ -13,14 +12,21 @@ import type { TrainedModel } from './trained-model.ts'
 
 const batchSize = 16
 
-/** Computes the loss and the metric of a network with one input on raw rows, as its training does. */
+/** Some rows as the input of a network, with their targets. */
+export interface LabelledBlock {
+  readonly rows: number
+  readonly inputs: ArrayLike<number>
+  readonly targets: ArrayLike<number>
+}
+
+/** Computes the loss and the metric of a network with one input, as its training does. */
 export async function scoreNetwork(
   { model, values, table }: TrainedModel,
-  rows: Dataset,
+  blocks: AsyncIterable<LabelledBlock> | Iterable<LabelledBlock>,
   { loss, metric, signal }: { readonly loss: LossName; readonly metric: MetricName; readonly signal: AbortSignal },
 ): Promise<{ readonly loss: number; readonly metric: number }> {
-  const form = rowForm(model, table)
-  await using executable = await compileByLength(model, (each) => evaluationGraph(each, loss, metric), form.padding, { batchSize })
+  const { padding } = rowForm(model, table)
+  await using executable = await compileByLength(model, (each) => evaluationGraph(each, loss, metric), padding, { batchSize })
   const arrays = Object.fromEntries(
     [...executable.inputs, ...executable.outputs].map(({ name, dtype, length }) => [
       name,
@@ -33,16 +39,21 @@ export async function scoreNetwork(
     arrays[name]?.set(Array.from(arrays[name], (_, at) => given[at % given.length]!))
   const tallies = new Float64Array(arrays['tally']?.length ?? 0)
   let [sum, weight] = [0, 0]
-  for (const block of blocks(rows, { rows: batchSize })) {
-    const targets = Array.from(block.target?.values ?? [], (value) => (loss === 'cross-entropy' ? Math.max(unlabelled, value) : value))
-    fill(Object.keys(model.inputs)[0]!, form.read(block) as ArrayLike<number>)
-    fill('target', targets)
-    arrays['weight']!.fill(0).fill(1, 0, block.rows)
-    await bound.run()
-    throwIfAborted(signal)
-    sum += arrays['loss']![0]!
-    weight += loss === 'cross-entropy' ? targets.filter((target) => target !== unlabelled).length : block.rows
-    for (const at of tallies.keys()) tallies[at]! += arrays['tally']![at]!
-  }
+  for await (const { rows, inputs, targets } of blocks)
+    for (const { start, end } of cutRange({ start: 0, end: rows }, batchSize)) {
+      const ofBatch = (all: ArrayLike<number>): number[] => {
+        const width = all.length / rows
+        return Array.from({ length: (end - start) * width }, (_, at) => all[start * width + at]!)
+      }
+      const labels = ofBatch(targets).map((value) => (loss === 'cross-entropy' ? Math.max(unlabelled, value) : value))
+      fill(Object.keys(model.inputs)[0]!, ofBatch(inputs))
+      fill('target', labels)
+      arrays['weight']!.fill(0).fill(1, 0, end - start)
+      await bound.run()
+      throwIfAborted(signal)
+      sum += arrays['loss']![0]!
+      weight += loss === 'cross-entropy' ? labels.filter((label) => label !== unlabelled).length : end - start
+      for (const at of tallies.keys()) tallies[at]! += arrays['tally']![at]!
+    }
   return { loss: sum / weight, metric: metricOf(metric).value(sum / weight, tallies, weight) }
 }

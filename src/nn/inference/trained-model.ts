@@ -90,7 +90,7 @@ export class TrainedModel implements AsyncDisposable {
    * @throws {DataError} for a missing column, text in a numeric column, or a missing value that no preprocessing fills
    */
   async predict(rows: TableRows | InputRows, given: PredictorOptions & GenerationOptions = {}): Promise<Predictions> {
-    if (generates(this) && (!areTokens(rows) || (Array.isArray(rows) && rows.length === 0))) return this.#generate(rows, given)
+    if (this.#arePrompts(rows)) return this.#generate(rows, given)
     if (loaded.has(this) && olderImports.has(this.model) && namesLabels(this.model, rows)) return this.#predictWithLabels(rows, given)
     const [options, stop] = moveSignal('predict', given, {})
     const isFree = kinds.object.fits(options) && options.batchSize === undefined && options.device !== 'gpu'
@@ -108,7 +108,9 @@ export class TrainedModel implements AsyncDisposable {
 
   /** @internal */
   [answerer](): Answerer {
-    this.#answerer ??= networkAnswerer(this, (rows, options) => this.predict(rows, options))
+    this.#answerer ??= networkAnswerer(this, (rows, options = {}, notes) =>
+      this.#arePrompts(rows) ? this.#generate(rows, options, (note) => notes.say(note)) : this.predict(rows, options),
+    )
     return this.#answerer
   }
 
@@ -119,8 +121,12 @@ export class TrainedModel implements AsyncDisposable {
     return this.#older.predict(rows, options)
   }
 
-  async #generate(rows: unknown, options: PredictorOptions & GenerationOptions): Promise<Predictions> {
-    return (await import('./generation/generate.ts')).generate(this, rows, options)
+  #arePrompts(rows: unknown): boolean {
+    return generates(this) && (!areTokens(rows) || (Array.isArray(rows) && rows.length === 0))
+  }
+
+  async #generate(rows: unknown, options: PredictorOptions & GenerationOptions, say?: (note: string) => void): Promise<Predictions> {
+    return (await import('./generation/generate.ts')).generate(this, rows, options, say)
   }
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */

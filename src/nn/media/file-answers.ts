@@ -10,6 +10,7 @@ import type { Decoded } from '../../data/media/inputs/input-kind.ts'
 import { filesAtOnce, type MediaFile, withRow } from '../../data/media/media-file.ts'
 import { targetKinds } from '../../data/media/targets/index.ts'
 import type { Finding, Media } from '../../data/media/targets/target-kind.ts'
+import { respelled } from '../../data/preprocessing/column-places.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { BrokenFiles } from '../../data/readers/image-file.ts'
 import type { AnswerOptions, MediaBlock, ValueBlock } from '../inference/answerer.ts'
@@ -21,7 +22,8 @@ const groupRows = 16
 /** The rows of a script: paths, the bytes of files, or objects that have one of these in the column of training. */
 export function filesOfRows(rows: readonly unknown[], { input, column = input.kind }: Media): MediaFile[] {
   return rows.map((given, row) => {
-    const cell = kinds.object.fits(given) && !ArrayBuffer.isView(given) ? (given as Record<string, unknown>)[column] : given
+    const cell =
+      kinds.object.fits(given) && !ArrayBuffer.isView(given) ? respelled(given as Record<string, unknown>, [column])[column] : given
     if (typeof cell === 'string') return { path: cell }
     if (cell instanceof Uint8Array) return { path: `row ${row}`, content: cell }
     const what = `predict: the ${fileNouns[input.kind]}s cannot be read`

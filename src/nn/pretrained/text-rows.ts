@@ -5,6 +5,7 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { cached } from '../cached.ts'
 import type { TextJSON } from '../onnx/metadata.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
+import { respelled } from '../../data/preprocessing/column-places.ts'
 import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tokenizerOf } from './tokenizer.ts'
 import { chosenColumn, sampleRows, textColumnOf, usualTextColumn } from '../../data/text-column.ts'
@@ -75,8 +76,8 @@ export function inputTexts(rows: unknown, { column, secondColumn }: TextJSON): r
 
 /** The JSON of the two texts of a row, which is an object, a list of two texts, or that JSON already. */
 export function pairText(given: unknown, names: readonly string[], row: number): string {
-  const value = (isText(given) ? objectIn(given) : given) as Readonly<Record<string, unknown>> | undefined
-  const cells = Array.isArray(value) ? value : names.map((name) => value?.[name])
+  const value = Object(isText(given) ? objectIn(given) : given) as Readonly<Record<string, unknown>>
+  const cells = Array.isArray(value) ? value : names.map((name) => respelled(value, names)[name])
   if (cells.length !== 2 || cells.includes(undefined)) throw noPair(names, shown(given), row)
   return JSON.stringify(cells.map((cell) => cellText(cell, row)))
 }

@@ -12,6 +12,7 @@ import type { FileInputs } from '../../../nn/inference/answerer.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { formatFacts } from '../../terminal/table.ts'
+import { printNotes } from '../predict/print-notes.ts'
 import { showJob } from '../predict/show-job.ts'
 import { workerFlags } from '../predict/worker-flags.ts'
 import type { EvaluateFlags } from './evaluate.ts'
@@ -52,7 +53,11 @@ export async function evaluateFiles(
   requireWritable(report)
   using stop = context.interrupts()
   const showing = { command: 'evaluate', flags, output, stop }
-  const scored = await showJob(opened, forScores, showing, (job) => scoreFiles(job, { ...collection, examples }))
+  const { job, scored } = await showJob(opened, forScores, showing, async (own) => ({
+    job: own,
+    scored: await scoreFiles(own, { ...collection, examples }),
+  }))
+  const { notes } = printNotes(job.notes, model, output)
   const known = (target?.classes ?? model.classes ?? []).map(String)
   const unknown = scored.classes?.flatMap((each) => (known.includes(each.name) ? [] : each.name)) ?? []
   if (unknown.length > 0) note(`the model does not know these classes, so they count as mistakes: ${listed(unknown)}`)
@@ -61,7 +66,7 @@ export async function evaluateFiles(
   const scores = Object.fromEntries(scored.scores.map((score) => [score.name, score.value]))
   const lines = scored.scores.map((score) => [metricTitle(score.name), formatMetric(score.name, score.value)] as const)
   output.result(
-    { model: model.name, task, rows: scored.rows.length, ...scores, classes: scored.classes, report },
+    { model: model.name, task, rows: scored.rows.length, ...scores, classes: scored.classes, notes, report },
     () => `${origin}\n\n${formatFacts([...lines, ['report', report]])}`,
   )
 }

@@ -5,13 +5,19 @@ import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
 import { faultText, listed, shownText } from '../../../base/text/fault-text.ts'
 import { counted } from '../../../base/text/format.ts'
+import { findReader } from '../../../data/readers/find-reader.ts'
 import { usualLabels } from '../../../data/readers/numpy-archive.ts'
 import { arrayShapes } from '../../../data/readers/numpy.ts'
 import { readFile } from '../../../data/readers/read-file.ts'
 import { ignoredTarget } from '../../../data/rows/unlabelled.ts'
+import { isSeparatedText } from '../../../data/tables/is-separated-text.ts'
+import { headerOf } from '../../../estimators/predict/kept-columns.ts'
+import { arrayBlocks, labelledBlocks } from '../../../estimators/predict/labelled-blocks.ts'
+import type { RowOptions } from '../../../estimators/predict/row-blocks.ts'
 import { chooseObjective } from '../../../experiments/workloads/choose-objective.ts'
 import { hasOwnLoss } from '../../../nn/forms.ts'
 import { elementCount } from '../../../nn/graph/graph.ts'
+import { answerer, notesFor } from '../../../nn/inference/answerer.ts'
 import { scoreNetwork } from '../../../nn/inference/score-network.ts'
 import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import type { LossName } from '../../../nn/losses.ts'
@@ -19,8 +25,10 @@ import { defaultMetric } from '../../../nn/metrics.ts'
 import { checkLabels, checkRows } from '../../../run/prepare/check-rows.ts'
 import { readUserFile } from '../../files/load-data.ts'
 import { readingFor } from '../../files/rows-for-model.ts'
+import { withTableFlags } from '../../options/table-flags.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
+import { printNotes } from '../predict/print-notes.ts'
 import type { EvaluateFlags } from './evaluate.ts'
 
 const accepted = ['target', 'sheet', 'headerRow', 'encoding', 'decimal', 'dates', 'json', 'quiet']
@@ -37,11 +45,18 @@ async function hasOneTarget({ model }: TrainedModel, file: string, { inputs, tar
   return target?.dtype !== 'int32' || !target.values.includes(ignoredTarget)
 }
 
+/** The reader of the targets needs one other column, and would refuse a later one that has lists. */
+async function unneededColumns(file: string, targets: readonly string[], layout: RowOptions): Promise<string[]> {
+  const others = (await headerOf(file, layout)).map(({ name }) => name).filter((name) => !targets.includes(name))
+  return (await isSeparatedText(file)) ? [] : others.slice(1)
+}
+
 /** Prints the loss and the metric. @returns false if the target is one column, which gets the full report instead */
 export async function evaluateTargets(trained: TrainedModel, file: string, command: Command, context: CommandContext): Promise<boolean> {
   const { model, table } = trained
   const { target, sheet, headerRow, encoding, decimal, dates } = command.opts<EvaluateFlags>()
-  const flags = present({ target, sheet, headerRow, encoding, decimal, dates }) as Reading
+  const layout = present({ sheet, headerRow, encoding, decimal, dates })
+  const flags = { ...present({ target }), ...layout } as Reading
   const names = table.labels?.some((label, at) => label !== String(at)) ? table.labels : undefined
   const reading = await readingFor(trained, file, target === undefined ? { ...flags, targets: names } : flags)
   if (!table.labels && (await hasOneTarget(trained, file, reading))) return false
@@ -50,19 +65,31 @@ export async function evaluateTargets(trained: TrainedModel, file: string, comma
   if (names && reading.targets?.some((name, at) => name !== names[at] && names.includes(name)))
     throw new ConfigError(faultText('--target: the labels have another order', listed(names), target, 'leave the flag out'))
 
-  const rows = await readUserFile(file, reading, context.output)
+  const { output } = context
+  const own = trained[answerer]()
+  const isTable =
+    reading.targets !== undefined &&
+    (own.inputs.kind === 'columns' || table.text?.column !== undefined) &&
+    (await findReader(file)).id !== 'numpy'
+  const ignored = isTable && { ignore: [await unneededColumns(file, reading.targets!, layout)] }
+  const rows = await readUserFile(file, { ...reading, ...ignored }, output)
   const chosen = chooseObjective(trained, rows)
   const loss = (table.isRegression && chosen.loss !== 'model' ? 'mean-squared-error' : chosen.loss) as LossName
   const metric = loss === 'binary-cross-entropy' ? 'f1' : defaultMetric(loss)
   const check = (table.preparation ?? table.columns ?? table.text) ? checkLabels : checkRows
   check(model, rows, loss)
   using stop = context.interrupts()
-  const found = await scoreNetwork(trained, rows, { loss, metric, signal: stop.signal })
+  const said = notesFor(own)
+  const blocks = isTable
+    ? labelledBlocks(trained, file, rows, layout, { notes: said, onGuess: (line) => output.note(withTableFlags(line)) })
+    : arrayBlocks(trained, rows)
+  const found = await scoreNetwork(trained, blocks, { loss, metric, signal: stop.signal })
+  const { notes } = printNotes(said, own, output)
   const scores = { loss: found.loss, [metric]: found.metric }
   const lines = Object.entries(scores).map(([name, score]) => `${name.padEnd(10)}${score.toPrecision(4)}`)
   const origin = shownText(
     `The model ${model.name} was scored on ${counted(rows.rows, 'row')} of ${basename(file)}, with the loss '${loss}'.`,
   )
-  context.output.result({ model: model.name, rows: rows.rows, ...scores }, () => [origin, '', ...lines].join('\n'))
+  output.result({ model: model.name, rows: rows.rows, ...scores, notes }, () => [origin, '', ...lines].join('\n'))
   return true
 }

@@ -64,7 +64,7 @@ function answering(opened: Opened, flags: ServeFlags): AnswerRows {
         answersOf(answerTable(answers, opened, { top: flags.top, probabilityOf: flags.probabilityOf, keepsDigits: true })))
         predictions.push(each)
     })
-    const ranked = rankerOf(opened)?.withRanks(rows, predictions as { values: [number] }[], ({ values }) => values[0])
+    const ranked = rankerOf(opened)?.withRanks(rows, predictions as { values: [number] }[], ({ values }) => values[0], notes)
     return { predictions: ranked ?? predictions, notes: notes.lines() }
   }
 }

@@ -26,7 +26,9 @@ export async function readTable(path: string, options: SourceOptions, mostRows =
   const { sheet, headerRow, encoding, delimiter, header = true } = options
   const table: Table = { path, columns: new Map(), places: [], hasHeader: header !== false }
   const { columns, places } = table
-  for await (const { names, rows, cellsAt, lines } of cellBlocks(path, present({ sheet, headerRow, encoding, delimiter, header }))) {
+  const known = [options.known?.column, options.known?.targetColumn].filter((name) => name !== undefined)
+  const blocks = cellBlocks(path, present({ sheet, headerRow, encoding, delimiter, header }), { known })
+  for await (const { names, rows, cellsAt, lines } of blocks) {
     if (header && names.some(startsWithPath)) return await readTable(path, { ...options, header: false }, mostRows)
     const first = places.length
     for (const [at, name] of names.entries()) {

@@ -8,6 +8,7 @@ import { outputNamed } from '../../graph/graph.ts'
 import { type Predictions, type PredictorOptions, predictorOptions } from '../../predictor.ts'
 import { requireOptions } from '../../../base/option-checks.ts'
 import { chatOf, endOfAnswer } from '../../pretrained/chat/chat-template.ts'
+import { sourceSteps } from '../../pretrained/chat/example-rows.ts'
 import { promptsOf } from '../../pretrained/text-rows.ts'
 import { tokenizerOf } from '../../pretrained/tokenizer.ts'
 import { u } from '../../../base/rng.ts'
@@ -22,10 +23,16 @@ import { predictorFor } from './score-tokens.ts'
 
 /**
  * @param rows - Texts, conversations, or rows that contain them
+ * @param say - Receives the notes about cut texts (default: a warning)
  * @returns the continuations as `texts`, and their tokens as `values`, with each row filled up by the end token
  * @throws {DataError} if a prompt is too long, or the model's scores are not finite
  */
-export async function generate(trained: TrainedModel, rows: unknown, options: GenerationOptions & PredictorOptions): Promise<Predictions> {
+export async function generate(
+  trained: TrainedModel,
+  rows: unknown,
+  options: GenerationOptions & PredictorOptions,
+  say = (note: string): void => warnOnce(trained.table.text!, `predict: ${note}`),
+): Promise<Predictions> {
   const [{ model }, text] = [trained, trained.table.text!]
   const given = promptsOf(rows, text)
   requireOptions('predict', options, { ...generationOptions, ...predictorOptions })
@@ -34,6 +41,7 @@ export async function generate(trained: TrainedModel, rows: unknown, options: Ge
   throwIfAborted(signal)
   const tokenizer = tokenizerOf(text)
   const { prompts, tokens, capacity } = await readPrompts(model, text, given, options)
+  if (prompts.some(({ isCut }) => isCut)) say(`${model.name} reads only the first ${sourceSteps(model)} tokens of a long text (split it)`)
   const values = new Float32Array(prompts.length * tokens).fill(text.end!)
   const texts = prompts.map(() => '')
   const states = prompts.map((prompt) => ({ ...prompt, stream: hashOf(prompt.tokens), made: [] as number[] }))
@@ -58,7 +66,7 @@ export async function generate(trained: TrainedModel, rows: unknown, options: Ge
     }
     if (!isOver) return token
     if (!hasEnded && text.answers && options.tokens === undefined)
-      warnOnce(text, `predict: an answer was cut ${made.length === tokens ? `after ${tokens} tokens (raise --tokens)` : atLastPosition}`)
+      say(`an answer was cut ${made.length === tokens ? `after ${tokens} tokens (raise --tokens)` : atLastPosition}`)
     values.set(made, row * tokens)
     return undefined
   }

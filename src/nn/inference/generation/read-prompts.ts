@@ -1,6 +1,5 @@
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
-import { warnOnce } from '../../../base/warn.ts'
 import { type Conversation, conversationIn } from '../../../data/conversation.ts'
 import type { Model } from '../../model.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
@@ -16,6 +15,8 @@ export interface Prompt {
   readonly tokens: readonly number[]
   /** Whether a chat template has written it. */
   readonly isChat: boolean
+  /** Whether an encoder reads only its start (default: false). */
+  readonly isCut?: boolean
 }
 
 /** Prompts that fit into a model. */
@@ -42,8 +43,7 @@ export async function readPrompts(model: Model, text: TextJSON, texts: readonly 
 
   function forEncoder(prompt: string, row: number): Prompt {
     const { input, isCut } = sourceRow(model, text, { prompt }, row, maxTokens)
-    if (isCut) warnOnce(text, `predict: ${model.name} reads only the first ${sourceSteps(model)} tokens of a long text (split it)`)
-    return { tokens: input, isChat: false }
+    return { tokens: input, isChat: false, isCut }
   }
 
   function forDecoder(prompt: string, row: number): Prompt {

@@ -1,9 +1,10 @@
 import { present } from '../../../base/present.ts'
 import { conversationIn } from '../../../data/conversation.ts'
 import { bleuScore } from '../../../data/metrics/bleu.ts'
+import type { RowNotes } from '../../../data/preprocessing/row-notes.ts'
 import { cached } from '../../cached.ts'
 import type { Example } from '../../pretrained/chat/example-tokens.ts'
-import { type Answerer, answerBlock, notesFor } from '../answerer.ts'
+import { type Answerer, answerBlock } from '../answerer.ts'
 import type { GenerationOptions } from './generation-options.ts'
 import type { ScoreOptions } from './score-tokens.ts'
 
@@ -12,12 +13,14 @@ const blockRows = 64
 
 /**
  * Answers each prompt once, with greedy decoding. The rows with the same prompt are its references.
+ * @param notes - Collects the notes about cut texts
  * @returns BLEU in lower case, the share of the prompts whose answer equals a reference, and the answer for each row
  */
 export async function scoreAnswers(
   model: Answerer,
   examples: readonly Example[],
   options: ScoreOptions & Pick<GenerationOptions, 'tokens'>,
+  notes: RowNotes,
 ) {
   const { intraOpThreads, signal, onProgress, tokens } = options
   const pairs = examples.map(withPlainAnswer)
@@ -29,7 +32,7 @@ export async function scoreAnswers(
   const network = { temperature: 0, intraOpThreads, ...present({ signal, tokens }) }
   for (let start = 0; start < prompts.length; start += blockRows) {
     const values = prompts.slice(start, start + blockRows)
-    const { texts = [] } = await answerBlock(model, { rows: values.length, values }, { network }, notesFor(model))
+    const { texts = [] } = await answerBlock(model, { rows: values.length, values }, { network }, notes)
     for (const [at, text] of texts.entries()) answers.set(values[at]!, text.trim() || ' ')
     onProgress?.({ done: answers.size, total: prompts.length })
   }
