@@ -295,6 +295,13 @@ describe('a forecaster with a known column, whose rows may lack the target', slo
     expect(expected.error ?? '').toMatch(error)
     expect(await predicted(csv(rows))).toEqual(expected)
   })
+
+  it('says that it has averaged two prices for one day', async () => {
+    const rows = [60, 61, 61].map((n, price) => ({ day: days[n]!.day, price }))
+    const expected = await library(rows)
+    expect(expected.notes).toContainEqual(expect.stringContaining('averaged 1 row with others of the same time'))
+    expect(await predicted(csv(rows))).toEqual(expected)
+  })
 })
 
 /** A pretrained model chooses its own batches, and only the commands give the probability of an action. */

@@ -84,7 +84,7 @@ export class SeriesRows {
     return groupBy(rows, (row) => slotOf(grid, times[row])).map((same) => {
       const slot = slotOf(grid, times[same[0]])
       const valued = same.filter((row) => this.hasValue(row))
-      if (!this.#duplicates) for (const row of valued.slice(1)) this.repair('averaged ROWS with others of the same time', times[row])
+      if (!this.#duplicates) for (const row of same.slice(1)) this.repair('averaged ROWS with others of the same time', times[row])
       const isSum = this.#duplicates === 'sum' && valued.length > 0
       const value = sumAt(this.#targets, valued) / (isSum ? this.#coveredShare(grid, slot) : valued.length)
       return { slot, value, known: this.#channels.map((channel) => meanAt(channel, same)) }

@@ -132,7 +132,7 @@ export class Forecaster {
         windows.push(...windowAt(series, origin, horizon))
     }
     if (windows.length === 0)
-      throw new DataError(`evaluate: no row can be scored — expected the times after ${endText(latest)}, where the fit ended`)
+      throw new DataError(`evaluate: no row can be scored — expected the times right after ${endText(latest)}, where the fit ended`)
     const paths = await this.#paths(windows)
     const scores = judge(windows, paths, this.setup, metric)
     return { ...scores, report: reportOf(this.setup, scores, windows, paths) }
