@@ -33,15 +33,11 @@ const online = ['tests/{pack,pretrained}/**/*.test.ts', 'tests/docs/site.test.ts
 /** Tests that measure or count their threads and processes. Like a user's program, they have no flags for V8, and no share-workers.ts. */
 const alone = ['tests/**/*.alone.test.ts', 'tests/{compare/cases,contracts/threads,stream/memory}.test.ts']
 
-/**
- * Tests run much code, but each part only briefly. With its defaults, V8 spends a third of their time on optimising that code and on
- * collecting small heaps. Only the V8 of Node 20 has the first flag.
- */
-const lateOptimiser = process.versions.v8.startsWith('11.3.') ? ['--interrupt-budget=2000000'] : []
+/** Tests run much code, but each part only briefly. With its defaults, V8 would collect their small heaps again and again. */
 const largeHeap = ['--initial-old-space-size=256', '--min-semi-space-size=8', '--no-flush-bytecode']
 
 const built = {
-  execArgv: [...lateOptimiser, ...largeHeap],
+  execArgv: largeHeap,
   server: { deps: { external: [/\/dist\//] } },
   globalSetup: 'tests/build-first.ts',
   setupFiles: 'tests/share-workers.ts',
@@ -75,10 +71,9 @@ const waitingWorkers = process.env.TUTTI_TESTS === 'slow' ? 1 : 0
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
   const exclude = [...(test.exclude ?? []), ...leftOut]
-  // With this variable, Node 20 parses all certificates whenever it starts, which triples that time. The tests start thousands of processes.
+  // With this variable, each start of Node loads all certificates. The tests start thousands of processes.
   const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
-  // Node 20 has no `using` declarations, so sources are lowered as in the build.
-  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 90_000, ...test, exclude, env } }
+  return { test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 90_000, ...test, exclude, env } }
 }
 
 // Vitest starts projects in the order of their names. The short unit tests come last, so that all cores are busy until the end.
@@ -87,8 +82,6 @@ export default defineConfig({
   test: {
     // More would not help, because many tests start several workers of their own.
     maxWorkers: Math.max(2, Math.min(4, availableParallelism() + waitingWorkers)),
-    // Otherwise each project of each run would compile the same sources again.
-    experimental: { fsModuleCache: true, fsModuleCachePath: '.build/modules' },
     projects: [
       project({
         name: 'dist',
@@ -107,7 +100,6 @@ export default defineConfig({
         include: ['src/**/*.test.ts'],
         exclude: ['src/**/*.alone.test.ts'],
         isolate: false,
-        execArgv: lateOptimiser,
       }),
     ],
   },

@@ -8,12 +8,10 @@ import { root } from './project.mjs'
 /** Packages that have ES modules only become part of the build. */
 const onlyEsModules = /^(hyparquet|hyparquet-writer|get-east-asian-width)(\/|$)/
 
-/** What `require` and the tests of Jest 29 do not have, and its names in src/commonjs.cjs. */
+/** What `require` does not have, and its names in src/commonjs.cjs. */
 const replaced = {
   'import.meta.url': 'ownAddress',
   'import.meta.resolve': 'commonjs.resolve',
-  'Symbol.dispose': 'commonjs.dispose',
-  'Symbol.asyncDispose': 'commonjs.asyncDispose',
 }
 
 const forRequire = {

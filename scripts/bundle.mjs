@@ -41,7 +41,6 @@ const inner = [
   'engine/records/record.js',
   'base/cpu-clock.js',
   'base/rng.js',
-  'base/v8-flags.js',
   'nn/runtime/onednn/rules/table.js',
   'engine/program/overlay.js',
   'engine/dry-run/simulate.js',
@@ -95,7 +94,7 @@ export const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id)
 
 /** One module as JavaScript. */
 export async function compile(path, define) {
-  const { code } = await transform(read(path), { define, loader: 'ts', format: 'esm', target: 'node20' })
+  const { code } = await transform(read(path), { define, loader: 'ts', format: 'esm', target: 'node26' })
   return code
 }
 

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { init, parse } from 'es-module-lexer'
+import { init, parse } from 'es-module-lexer/minimal'
 
 /** A smaller file is parsed faster than two more files are read. */
 const largeBytes = 80_000
@@ -15,10 +15,9 @@ const [staticImport, importMeta] = [-1, -2]
  * @returns the files that it has added
  */
 export async function cacheLargeChunks(dist, files) {
-  await init
+  await init()
   const loader = join(dist, 'code-cache.js')
-  const { cacheForFlags, writeCodeCache } = await import(pathToFileURL(loader).href)
-  const { tuneForPass } = await import(pathToFileURL(join(dist, 'base/v8-flags.js')).href)
+  const { writeCodeCache } = await import(pathToFileURL(loader).href)
   const loaderCode = readFileSync(loader, 'utf8')
   const mayUseLoader = (file) => file.startsWith(join(dist, 'shared')) && !loaderCode.includes(basename(file))
   const scripts = files.filter(mayUseLoader).flatMap((file) => {
@@ -30,12 +29,7 @@ export async function cacheLargeChunks(dist, files) {
     writeFileSync(file, module)
     return scriptFile
   })
-  const caches = scripts.map((file) => writeCodeCache(file))
-  // A thread that starts during a pass over the rows finds other flags of V8, and needs a cache for those.
-  const tuned = tuneForPass()
-  if (tuned) caches.push(...scripts.map((file) => writeCodeCache(file, cacheForFlags(file))))
-  tuned?.[Symbol.dispose]()
-  return [...scripts, ...caches]
+  return [...scripts, ...scripts.map((file) => writeCodeCache(file))]
 }
 
 /** The exports become constants. This is enough, because tests/layers.test.ts forbids `export let`. */

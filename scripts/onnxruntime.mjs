@@ -8,7 +8,7 @@ import { at, readJson, run, runNpm } from './project.mjs'
 // To update, change onnxruntime-common in package.json, this hash (`npm view onnxruntime-node@VERSION dist.integrity`), and the files in
 // onnxruntime-licences/, which Microsoft ships in the Python package of the same version.
 const version = readJson(at('package.json')).dependencies['onnxruntime-common']
-const integrity = 'sha512-twhs1C2C/BFkz1yc5OY0KIU2GUq6DURO7hD4bx5Q2Qy3nAMJwRXW8xU3NVczE29VA9lolLOYepoD8fjTGOfIqw=='
+const integrity = 'sha512-ijnSghbDHVWaQ2nDPmVccPlCHI8kH1Mx1aJ4a/qzRP16bBcVs4E3EqZQKZCkhWnbqN1tuQWxagimFtDpbPYYQw=='
 
 /** The folder of the package, with the libraries of all platforms. */
 export const onnxruntimeHome = at('node_modules/onnxruntime-node')

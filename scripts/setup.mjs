@@ -14,9 +14,8 @@ import { installHostImages, installTestPrograms } from './test-programs.mjs'
  * @returns `ready`: packages are installed; `built`: dist/ is complete as well
  */
 export async function setUp({ needs = [], again = false, withTypes = true } = {}) {
-  const [major, minor] = process.versions.node.split('.').map(Number)
-  if (major < 20 || (major === 20 && minor < 19)) {
-    process.stderr.write(`set-up: Node ${process.versions.node} is too old — expected 20.19 or newer (https://nodejs.org)\n`)
+  if (Number.parseInt(process.versions.node, 10) < 26) {
+    process.stderr.write(`set-up: Node ${process.versions.node} is too old — expected 26 or newer (https://nodejs.org)\n`)
     return { ready: false, built: false }
   }
   const chosen = await chooseSystemPackages(needs, again)

@@ -12,7 +12,7 @@ const parts = [
   {
     title: 'hosts, servers, hub, installations',
     set: 'slow',
-    names: /^set-up$|^tests\/(hosts|ssh|connections|sites|pretrained|pack|setup|docs\/node-versions)/,
+    names: /^set-up$|^tests\/(hosts|ssh|connections|sites|pretrained|pack|setup)/,
     budget: 750,
   },
   { title: 'other slow tests', set: 'slow', names: /./, budget: 1250 },

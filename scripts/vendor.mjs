@@ -46,7 +46,8 @@ function copyOnnxruntime(platforms) {
 }
 
 function bundleOnnxProto() {
-  const resolveDir = at('node_modules/onnx-proto')
+  // Other packages may need another version of `long`, so the search starts at protobufjs.
+  const resolveDir = dirname(createRequire(at('node_modules/onnx-proto/package.json')).resolve('protobufjs/package.json'))
   const { resolve } = createRequire(join(resolveDir, 'package.json'))
   const licenceOf = (name) => `${name}\n\n${readFileSync(join(dirname(resolve(`${name}/package.json`)), 'LICENSE'), 'utf8')}`
   // protobufjs looks for `long` at run time, where a bundler cannot see it. Without it, large int64 values lose digits.
@@ -61,7 +62,7 @@ function bundleOnnxProto() {
     }
     module.exports = require('onnx-proto')`
   const outfile = join(vendorFolder, 'onnx-proto/index.cjs')
-  buildSync({ stdin: { contents, resolveDir }, outfile, bundle: true, platform: 'node', target: 'node20', minifyWhitespace: true })
+  buildSync({ stdin: { contents, resolveDir }, outfile, bundle: true, platform: 'node', target: 'node26', minifyWhitespace: true })
   // The search for `long` is needless now, and would take several milliseconds in every thread.
   writeFileSync(outfile, readFileSync(outfile, 'utf8').replace('util.inquire("long")', 'null'))
   writeFileSync(join(dirname(outfile), 'LICENSE'), ['onnx-proto', 'protobufjs', 'long'].map(licenceOf).join('\n\n'))

@@ -1,6 +1,6 @@
 /**
- * Runs a script with the bytecode that the build has saved next to it, because parsing took most of the time to load the package. Node 20
- * can do this only for scripts, so scripts/cached-chunks.mjs turns the large modules of dist/ into functions.
+ * Runs a script with the bytecode that the build has saved next to it, because parsing took most of the time to load the package. Node
+ * takes a shipped cache only for scripts, so scripts/cached-chunks.mjs turns the large modules of dist/ into functions.
  *
  * Only the build and the tests write caches. A cache that is missing, damaged, or made for other code or another Node is ignored.
  */
@@ -10,7 +10,7 @@ import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { cachedDataVersionTag } from 'node:v8'
 import { runInThisContext, Script } from 'node:vm'
-import zlib from 'node:zlib'
+import { crc32 } from 'node:zlib'
 import { bundledFault } from './base/bundled.ts'
 
 /** A cache starts with the checksum of the source and the bytecode. V8 itself compares only their lengths. */
@@ -58,7 +58,7 @@ export function extendCodeCaches(): void {
 function saveBytecode(script: Script, source: Buffer, cache: string): void {
   const bytecode = script.createCachedData()
   const head = Buffer.alloc(checksumBytes)
-  head.writeUInt32LE(checksumOf(source, bytecode) ?? 0)
+  head.writeUInt32LE(checksumOf(source, bytecode))
   writeFileSync(cache, Buffer.concat([head, bytecode]))
 }
 
@@ -91,7 +91,6 @@ export function cacheForFlags(file: string): string {
   return `${file}.${cachedDataVersionTag()}.flags`
 }
 
-/** Undefined in Node 21 to 22.1, which lack `crc32`. */
-function checksumOf(source: Buffer, bytecode: Buffer): number | undefined {
-  return zlib.crc32?.(bytecode, zlib.crc32(source))
+function checksumOf(source: Buffer, bytecode: Buffer): number {
+  return crc32(bytecode, crc32(source))
 }

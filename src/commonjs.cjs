@@ -11,10 +11,6 @@ exports.addressOf = (file) => new URL(file, dist).href
 /** `import.meta.resolve` for the names that this package exports. */
 exports.resolve = (name) => new URL(join('..', manifest.exports[name.replace('tutti', '.')].default), dist).href
 
-/** Where a test does not have these symbols, compiled `using` declarations look for the same. */
-exports.dispose = Symbol.dispose ?? Symbol.for('Symbol.dispose')
-exports.asyncDispose = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')
-
 /** `import()`: a module of this package is loaded from the CommonJS build, so that its state exists once. */
 exports.load = async (address) => {
   const loaded = require(address.startsWith(dist) ? commonJsFile(address) : address.startsWith('file:') ? fileURLToPath(address) : address)

@@ -105,7 +105,6 @@ const slowFiles: readonly string[] = [
   'tests/docs/code.test.ts',
   'tests/docs/commands.test.ts',
   'tests/docs/errors.test.ts',
-  'tests/docs/node-versions.test.ts',
   'tests/docs/site.test.ts',
   'tests/engine/batch-norm.test.ts',
   'tests/engine/claim-bench.test.ts',

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest'
 import { fc } from '../../tests/property.ts'
 import { blockRange } from './block-range.ts'
 
-it('blocks are consecutive, cover all elements, and the first ones are at most one element longer', () => {
-  fc.assert(
+it('blocks are consecutive, cover all elements, and the first ones are at most one element longer', async () => {
+  await fc.assert(
     fc.property(fc.nat(10_000), fc.integer({ min: 1, max: 70 }), (length, size) => {
       const blocks = Array.from({ length: size }, (_, rank) => blockRange(length, size, rank))
       expect(blocks[0]?.start).toBe(0)

@@ -15,9 +15,9 @@ describe('editDistance', () => {
     expect(editDistance(a, b)).toBe(expected)
   })
 
-  it('is symmetric, zero only for equal strings, and at most the longer length', () => {
+  it('is symmetric, zero only for equal strings, and at most the longer length', async () => {
     const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, (a, b) => {
         const distance = editDistance(a, b)
         expect(distance).toBe(editDistance(b, a))

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest'
 import { fc } from '../../tests/property.ts'
 import { ofSorted, ofUnsorted, quantile } from './quantile.ts'
 
-it('finds the same quantile in any order', () => {
+it('finds the same quantile in any order', async () => {
   const values = fc.array(fc.integer({ min: -9, max: 9 }), { minLength: 1, maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.double({ min: 0, max: 1, noNaN: true }), (some, q) => {
       expect(ofUnsorted(Float32Array.from(some), q)).toBe(ofSorted(Float64Array.from(some).sort(), q))
     }),

@@ -31,8 +31,8 @@ test('matches the known-answer values of the authors', () => {
   expect([...out].map((w) => w.toString(16))).toEqual(['d16cfe09', '94fdcceb', '5001e420', '24126ea1'])
 })
 
-test('word matches the 64-bit implementation for rows up to 2^53', () => {
-  fc.assert(
+test('word matches the 64-bit implementation for rows up to 2^53', async () => {
+  await fc.assert(
     fc.property(uint32, uint32, fc.maxSafeNat(), uint32, (seed, stream, row, j) => {
       const counter = [BigInt(row) & mask32, BigInt(row) >> 32n, BigInt(j) >> 2n, 0n] as [bigint, bigint, bigint, bigint]
       expect(word(seed, stream, row, j)).toBe(philoxWide([BigInt(seed), BigInt(stream)], counter)[j % 4])
@@ -63,8 +63,8 @@ test('u and z have the moments of their distributions', () => {
   expect(Math.abs(square / n - 1)).toBeLessThan(5 * Math.sqrt(2 / n))
 })
 
-test('permutation visits every row once, in ascending order of u', () => {
-  fc.assert(
+test('permutation visits every row once, in ascending order of u', async () => {
+  await fc.assert(
     fc.property(fc.nat(1000), uint32, fc.nat(7), (n, seed, j) => {
       const order = permutation(seed, 6, n, j)
       expect(Array.from(order).sort((a, b) => a - b)).toEqual(Array.from({ length: n }, (_, row) => row))

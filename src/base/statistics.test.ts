@@ -59,9 +59,9 @@ describe('compareRatio', () => {
 
   const group = fc.array(fc.double({ min: 0.01, max: 1000, noNaN: true }), { minLength: 1, maxLength: 9 })
   const few = fc.array(fc.double({ min: 0.01, max: 1000, noNaN: true }), { minLength: 1, maxLength: 3 })
-  it('inverts the ratio and the outcome when the groups are swapped', () => {
+  it('inverts the ratio and the outcome when the groups are swapped', async () => {
     const mirrored = { larger: 'smaller', smaller: 'larger', tie: 'tie', unclear: 'unclear' } as const
-    fc.assert(
+    await fc.assert(
       fc.property(few, few, (a, b) => {
         const [there, back] = [compareRatio(bySeed(...a), bySeed(...b)), compareRatio(bySeed(...b), bySeed(...a))]
         expect(there.ratio * back.ratio).toBeCloseTo(1, 9)
@@ -73,8 +73,8 @@ describe('compareRatio', () => {
     )
   })
 
-  it('gives a deterministic interval that contains the ratio', () => {
-    fc.assert(
+  it('gives a deterministic interval that contains the ratio', async () => {
+    await fc.assert(
       fc.property(group, group, (a, b) => {
         const test = compareRatio(bySeed(...a), bySeed(...b))
         expect(test.low).toBeLessThanOrEqual(test.high)

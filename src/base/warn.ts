@@ -38,8 +38,7 @@ export function warnOnce(owner: object, text: string): void {
 
 /**
  * Repeats no warning until the result is disposed. Open it in a call that repeats its work, such as a cross-validation.
- * Calls that overlap in time share their texts, as nested calls do. Only `AsyncLocalStorage` could tell them apart, and on Node 20 that
- * slows down every promise of the application.
+ * Calls that overlap in time share their texts, as nested calls do. Only `AsyncLocalStorage` could tell them apart.
  */
 export function warningScope(): Disposable {
   const scope = {

@@ -5,8 +5,7 @@ import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
 const terminals = [0, 1, 2].filter(isatty)
-// After a plain stat of a pipe, Node 20 stops resolving links, and imports the linked packages of pnpm as empty. `bigint` avoids that.
-const output = fstatSync(1, { bigint: true })
+const output = fstatSync(1)
 // Node resets the SIGHUP that nohup has ignored, so only the redirected streams reveal nohup.
 const outlivesTerminal = terminals.length === 0 && (output.isFile() || output.isCharacterDevice())
 // The terminal may close while the modules load.

@@ -68,7 +68,7 @@ describe('in a group', slow, () => {
     const client = await dial(contact, { id, password, will: topics.up(id), topics: [topics.down(id)] }, never)
     onTestFinished(() => void client.end(true))
     const packets = on(client as unknown as EventEmitter, 'message')
-    const nextPacket = async (): Promise<Buffer> => (await packets.next()).value[1]
+    const nextPacket = async (): Promise<Buffer> => (await packets.next()).value![1]
     const publish = (packet: Buffer): void => void client.publish(topics.up(id), packet)
     function offer(keys: KeyPair) {
       const offered = offerKeys(keys, asBytes(contact.coordinator), sessionContext)

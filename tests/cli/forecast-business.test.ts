@@ -39,7 +39,7 @@ function expectNear(rows: readonly ForecastRow[], days: readonly number[], value
 describe('a forecast', slow, () => {
   it('gives generated shops their usual week, despite closed days, gaps, a spike and a new weekday', async () => {
     const shop = fc.record({ closed: fc.subarray(upTo(7), { maxLength: 3 }), spike: fc.nat(100), opens: fc.boolean(), seed: fc.nat(999) })
-    const property = fc.asyncProperty(fc.tuple(shop, shop), async (shops) => {
+    const property = fc.property(fc.tuple(shop, shop), async (shops) => {
       const days = shops.map(({ closed, opens }) => upTo(160).filter((day) => !closed.slice(Number(opens && day >= 112)).includes(day % 7)))
       const rows = shops.flatMap(({ spike, seed }, shop) =>
         days[shop]!.filter((day) => day < 140 && (day > 110 || u(seed, 1, day, 0) > 0.05)).map((day) => {

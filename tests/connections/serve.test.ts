@@ -92,7 +92,7 @@ describe('a served pipeline', () => {
     const before = await server.post(rows[0])
     const input = fc.record({ name: fc.constantFrom(...names!), shape: fc.array(fc.nat(2)), datatype: fc.string(), data: fc.jsonValue() })
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...names!), fc.jsonValue(), fc.array(input), async (name, value, inputs) => {
+      fc.property(fc.constantFrom(...names!), fc.jsonValue(), fc.array(input), async (name, value, inputs) => {
         const bodies = [JSON.stringify(value), [{ ...rows[0], [name]: value }], { inputs }, { inputs: [value], outputs: value }]
         const answers = await Promise.all(bodies.map((body, at) => server.post(body, at < 2 ? '/predict' : '/v2/models/model/infer')))
         for (const { status } of answers) expect([200, 400]).toContain(status)

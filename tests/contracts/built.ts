@@ -23,7 +23,7 @@ export async function rankModule(name: string): Promise<URL> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     external: ['koffi', 'onnxruntime-node'],
     logLevel: 'silent',
   })

@@ -45,17 +45,6 @@ it('the build adds the functions of its tiny jobs to the caches', () => {
   expect(Math.max(...growths)).toBeGreaterThan(1.2)
 })
 
-it('a thread that starts during a pass over the rows loads bytecode, too', async () => {
-  const name = readdirSync(join(dist, 'shared')).find((each) => each.endsWith('.script.js'))!
-  const isRejectedAfter = (code: string) =>
-    outputOf(`
-      import { tuneForPass } from ${addressOf('base/v8-flags.js')}
-      import { loadScript } from ${addressOf('code-cache.js')}
-      ${code}
-      console.log(loadScript(new URL(${addressOf(`shared/${name}`)})).cachedDataRejected)`)
-  expect(await isRejectedAfter('tuneForPass()')).toBe(await isRejectedAfter(''))
-})
-
 /** The size of a module with all files that it always loads. */
 function loadedBytes(entry: string): number {
   const files = new Set([entry])

@@ -85,8 +85,8 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     dilation: pairOf(1, 2),
   })
 
-  it('convolutions of random shapes equal the reference', () => {
-    const drawn = fc.sample(fc.tuple(windows, fc.integer({ min: 1, max: 3 }), pairOf(1, 3)), 24)
+  it('convolutions of random shapes equal the reference', async () => {
+    const drawn = await fc.sample(fc.tuple(windows, fc.integer({ min: 1, max: 3 }), pairOf(1, 3)), { numRuns: 24 })
     expectReference(
       drawn.map(([{ size, kernel, ...window }, groups, [depth, filters]]) =>
         use('conv', { ...window, groups }, [['batch', groups * depth, ...size], [groups * filters, depth, ...kernel], [groups * filters]]),
@@ -94,8 +94,8 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     )
   })
 
-  it.each(['maxPool', 'avgPool'] as const)('%s of random shapes equals the reference', (op) => {
-    const fitted = fc.sample(windows, 16).map(({ size, kernel, stride, padding }) => {
+  it.each(['maxPool', 'avgPool'] as const)('%s of random shapes equals the reference', async (op) => {
+    const fitted = (await fc.sample(windows, { numRuns: 16 })).map(({ size, kernel, stride, padding }) => {
       const border = padding.map((extent, dim) => Math.min(extent, kernel[dim]! >> 1))
       return use(op, { kernel, stride, padding: border }, [['batch', 2, ...size]])
     })

@@ -25,6 +25,6 @@ it.skipIf(!canHaveHosts)('a cut link between two workers loses one of their host
   // A link is watched from its first heartbeat.
   await expect.poll(() => String(execFileSync(...hosts.command(2, 'cat', '/proc/net/snmp'))), { timeout: 60_000 }).toMatch(/^Udp: [1-9]/m)
   hosts.ip(1, 'route', 'add', 'blackhole', far)
-  expect(JSON.parse((await lines.next()).value)).toMatchObject({ ranks: [1], hosts: [far], silentHosts: [far] })
+  expect(JSON.parse((await lines.next()).value!)).toMatchObject({ ranks: [1], hosts: [far], silentHosts: [far] })
   await expect.poll(() => hosts.processes(), { timeout: 60_000 }).toEqual([])
 })

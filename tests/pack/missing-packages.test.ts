@@ -81,18 +81,3 @@ describe('a package that was built for another platform', () => {
     expect(await doctor()).toMatchObject({ koffi: { status: 'ok' }, 'ONNX Runtime': { status: 'problem', detail: fix } })
   })
 })
-
-describe.runIf(Number(process.versions.napi) < 10)('a version of sodium-native that would crash this Node', () => {
-  beforeAll(() => {
-    const names = ['aedes', 'mqtt', 'noise-handshake', 'selfsigned', 'sodium-native', 'sodium-universal', 'valibot', 'ws']
-    copy(names.map((name) => `node_modules/${name}`))
-    const nested = join(project, 'node_modules/sodium-universal/node_modules/sodium-native')
-    mkdirSync(nested, { recursive: true })
-    writeFileSync(join(nested, 'package.json'), '{ "version": "5.10.0" }')
-  })
-
-  it('is named in one line, also if only noise-handshake would load it', async () => {
-    const { status, stderr } = await tutti('site', 'log')
-    expect([status, stderr]).toEqual([1, expect.stringMatching(/^tutti: sites: sodium-native 5\.10\.0 .* Node 22\.14 .*@5\.2\.0\)\n$/)])
-  })
-})

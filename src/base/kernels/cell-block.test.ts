@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { fc } from '../../../tests/property.ts'
 import { CellBlock } from './cell-block.ts'
 
-it('converts cells to rows like a plain loop, and stops only once for each unknown text', () => {
+it('converts cells to rows like a plain loop, and stops only once for each unknown text', async () => {
   const cell = fc.oneof(
     fc.integer({ min: -100, max: 100 }),
     fc.constantFrom(16_777_217, -3e9, 1e300, -999, 0.1, Number.POSITIVE_INFINITY),
@@ -19,7 +19,7 @@ it('converts cells to rows like a plain loop, and stops only once for each unkno
       gaps: fc.constantFrom([], [-999]),
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(table, ({ width, places, records, dtype, gaps }) => {
       const block = CellBlock.ofColumns(width, records.length)
       for (const [r, record] of records.entries()) {

@@ -23,7 +23,7 @@ function cellsOf(text: string, kinds: readonly number[] = [], pieceBytes = text.
   return found
 }
 
-it('reads numbers as Number does, to the last bit', () => {
+it('reads numbers as Number does, to the last bit', async () => {
   const digits = fc.bigInt({ min: 0n, max: 10n ** 19n - 1n })
   const written = fc.oneof(
     fc.double({ noNaN: true, noDefaultInfinity: true }).map(String),
@@ -41,7 +41,7 @@ it('reads numbers as Number does, to the last bit', () => {
       '0.00000000000000000000001',
     ),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(written, { minLength: 1, maxLength: 50 }), (texts) => {
       const cells = cellsOf(texts.join('\n'), [0])
       // Numbers that the fast parser rejects are returned as text.
@@ -58,10 +58,10 @@ it('finds the same cells however the bytes arrive', () => {
   for (const pieceBytes of [text.length + 9, 1, 2, 3, 7, 16]) expect(cellsOf(text, [0, 0, 0], pieceBytes)).toEqual(whole)
 })
 
-it('finds empty cells at any position, next to numbers of any length', () => {
+it('finds empty cells at any position, next to numbers of any length', async () => {
   const cell = fc.oneof(fc.constant(''), fc.integer().map(String), fc.constantFrom('-1.25', 'x', '12345678901234567'))
   const rows = fc.array(fc.tuple(cell, cell, cell, cell), { minLength: 1, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(rows, fc.array(fc.constantFrom(0, 1), { minLength: 4, maxLength: 4 }), (texts, kinds) => {
       // Rows without any value are left out.
       const kept = texts.filter((row) => row.some((text) => text !== ''))
@@ -73,11 +73,11 @@ it('finds empty cells at any position, next to numbers of any length', () => {
   )
 })
 
-it('reads repeated texts like new ones, and short numbers like Number, in any order of columns', () => {
+it('reads repeated texts like new ones, and short numbers like Number, in any order of columns', async () => {
   const words = ['a', 'ab', ' a', 'a ', '"a"', '" a"', 'eight by', 'nine byte', 'nine bytf', 'fifteen bytes..', 'sixteen bytes...']
   const digits = fc.string({ unit: fc.constantFrom(...'0123456789.-'), minLength: 1, maxLength: 17 })
   const rows = fc.array(fc.array(fc.oneof(fc.constantFrom(...words), digits), { minLength: 6, maxLength: 6 }), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(
       rows,
       fc.array(fc.constantFrom(0, 1, 2), { minLength: 6, maxLength: 6 }),

@@ -38,8 +38,8 @@ function sparseOf({ values, width }: DesignRows): DesignRows {
   return { values: here(dtype, kept), width, starts: here('int32', starts), columns: here('int32', columns) }
 }
 
-test('sweeps converge until each slope is 0 or its multiplier is at a bound, and the weights match the multipliers', () => {
-  fc.assert(
+test('sweeps converge until each slope is 0 or its multiplier is at a bound, and the weights match the multipliers', async () => {
+  await fc.assert(
     fc.property(problem, ({ n, d, x, y, bend, share, isFloat32 }) => {
       const dense: DesignRows = { values: here(isFloat32 ? 'float32' : 'float64', x), width: d }
       const [weights, others] = [dense, sparseOf(dense)].map((rows) => {

@@ -38,9 +38,9 @@ function columns(count: number, values: fc.Arbitrary<number>): fc.Arbitrary<numb
   return length.chain((n) => fc.tuple(...Array.from({ length: count }, () => fc.array(values, { minLength: n, maxLength: n }))))
 }
 
-test('reduce and reduceBoth give the bits of the plain loop, NaN and infinities included', () => {
+test('reduce and reduceBoth give the bits of the plain loop, NaN and infinities included', async () => {
   const inputs = dtype.chain((kind) => fc.tuple(fc.constant(kind), columns(2, kind === 'int32' ? anyInt : anyFloat), op, offset, offset))
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, ([kind, [first = [], second = []], of, at, otherAt]) => {
       const [a, plainA] = both(kind, first, at)
       const [b, plainB] = both(kind, second, otherAt)
@@ -95,9 +95,9 @@ test('copy and fill', () => {
   expect(Array.from(into)).toEqual([1, 7, 7, 4, 5])
 })
 
-test('axpy and scale give the bits of the plain loop', () => {
+test('axpy and scale give the bits of the plain loop', async () => {
   const kinds = fc.constantFrom<'float32' | 'float64'>('float32', 'float64')
-  fc.assert(
+  await fc.assert(
     fc.property(kinds, columns(2, anyFloat), smallFloat, offset, offset, (kind, [first = [], second = []], alpha, at, otherAt) => {
       const [x, plainX] = both(kind, first, at)
       const [y, plainY] = both(kind, second, otherAt)
@@ -113,9 +113,9 @@ test('axpy and scale give the bits of the plain loop', () => {
   )
 })
 
-test('dot and sum agree with the plain loop to float64 rounding, max exactly', () => {
+test('dot and sum agree with the plain loop to float64 rounding, max exactly', async () => {
   const kinds = fc.constantFrom<'float32' | 'float64'>('float32', 'float64')
-  fc.assert(
+  await fc.assert(
     fc.property(kinds, columns(2, smallFloat), offset, offset, (kind, [first = [], second = []], at, otherAt) => {
       const [x, plainX] = both(kind, first, at)
       const [y, plainY] = both(kind, second, otherAt)
@@ -128,8 +128,8 @@ test('dot and sum agree with the plain loop to float64 rounding, max exactly', (
   expect(kernels.sum(both('float32', [Number.NaN, 1])[0])).toBeNaN()
 })
 
-test('max propagates a NaN at any position, and is −∞ for an empty array', () => {
-  fc.assert(
+test('max propagates a NaN at any position, and is −∞ for an empty array', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 67 }), fc.nat(66), (n, place) => {
       for (const kind of ['float32', 'float64'] as const) {
         const [x] = both(
@@ -146,9 +146,9 @@ test('max propagates a NaN at any position, and is −∞ for an empty array', (
   expect(kernels.max(arena.allocate('float32', 0))).toBe(Number.NEGATIVE_INFINITY)
 })
 
-test('updates give the bits of the plain loop', () => {
+test('updates give the bits of the plain loop', async () => {
   const rates = fc.record({ learningRate: fc.double({ min: 1e-5, max: 0.5, noNaN: true }), decay: fc.constantFrom(0, 1e-4, 0.1) })
-  fc.assert(
+  await fc.assert(
     fc.property(
       columns(4, smallFloat),
       rates,
@@ -180,7 +180,7 @@ test('updates give the bits of the plain loop', () => {
   )
 })
 
-test('adaptive updates give the bits of the plain loop', () => {
+test('adaptive updates give the bits of the plain loop', async () => {
   const options = fc.record({
     rho: fc.constantFrom(0.9, 0.99),
     epsilonInside: fc.constantFrom(0, 0.01),
@@ -189,7 +189,7 @@ test('adaptive updates give the bits of the plain loop', () => {
     decay: fc.constantFrom(0, 0.1),
     learningRate: fc.double({ min: 1e-5, max: 0.5, noNaN: true }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(
       columns(5, smallFloat),
       options,
@@ -222,8 +222,8 @@ test('adaptive updates give the bits of the plain loop', () => {
   )
 })
 
-test('exp has float32 precision, whatever the other lanes contain', () => {
-  fc.assert(
+test('exp has float32 precision, whatever the other lanes contain', async () => {
+  await fc.assert(
     fc.property(columns(1, fc.float({ noNaN: true, min: -120, max: 100 })), offset, ([values = []], at) => {
       const [x, plainX] = both('float32', values, at)
       kernels.exp(x)
@@ -250,10 +250,10 @@ test('updates follow their published formulas', () => {
   expect(w[0]).toBeCloseTo(start * (1 - 0.01 * 0.1) - 0.01, 6)
 })
 
-test('flipShift mirrors and moves images like the plain loop', () => {
+test('flipShift mirrors and moves images like the plain loop', async () => {
   const shape = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 1, max: 6 }), fc.integer({ min: 1, max: 7 }))
   const move = fc.tuple(fc.nat(1), fc.integer({ min: -7, max: 7 }), fc.integer({ min: -7, max: 7 }))
-  fc.assert(
+  await fc.assert(
     fc.property(shape, fc.array(move, { maxLength: 4 }), (extents, moves) => {
       const size = moves.length * extents[0] * extents[1] * extents[2]
       const [images, plainImages] = both(
@@ -275,13 +275,13 @@ test('flipShift mirrors and moves images like the plain loop', () => {
   expect([...row]).toEqual([0, 4, 3, 2])
 })
 
-test('gather picks, widens and normalises rows like the plain loop', () => {
+test('gather picks, widens and normalises rows like the plain loop', async () => {
   const kind = fc.constantFrom('uint8', 'float32', 'float64')
   const shape = fc.record({ width: fc.integer({ min: 1, max: 67 }), rows: fc.array(fc.nat(9), { maxLength: 12 }), kind })
-  fc.assert(
-    fc.property(shape, fc.infiniteStream(fc.nat(255)), ({ width, rows, kind }, stream) => {
+  await fc.assert(
+    fc.property(shape, fc.iterator(fc.nat(255), { minLength: Infinity }), ({ width, rows, kind }, stream) => {
       const source = arena.allocate(kind, 10 * width)
-      for (let i = 0; i < source.length; i++) source[i] = kind === 'uint8' ? stream.next().value : stream.next().value / 17
+      for (let i = 0; i < source.length; i++) source[i] = kind === 'uint8' ? stream.next().value! : stream.next().value! / 17
       const [picked] = both('int32', rows)
       const [into, plainInto] = both('float32', Array(rows.length * width).fill(0), 1)
       kernels.gather(source, picked, width, into, 1 / 255, -0.5)
@@ -305,13 +305,13 @@ test('gatherInt32 picks labels of both kinds', () => {
   expect([...into]).toEqual([3, 250, 250])
 })
 
-test('gatherInt32 picks whole rows, of both kinds, like the plain loop', () => {
+test('gatherInt32 picks whole rows, of both kinds, like the plain loop', async () => {
   const shape = fc.record({
     width: fc.integer({ min: 1, max: 41 }),
     rows: fc.array(fc.nat(9), { minLength: 1, maxLength: 9 }),
     bytes: fc.boolean(),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(shape, ({ width, rows, bytes }) => {
       const source = arena.allocate(bytes ? 'uint8' : 'int32', 10 * width)
       for (let i = 0; i < source.length; i++) source[i] = bytes ? (i * 7) % 256 : (i * 104_729) ^ -i
@@ -331,9 +331,9 @@ test('gatherInt32 picks whole rows, of both kinds, like the plain loop', () => {
   )
 })
 
-test('philox gives the words of rng.ts', () => {
+test('philox gives the words of rng.ts', async () => {
   const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(uint32, uint32, fc.maxSafeNat(), fc.nat(1000), length, (seed, stream, row, first, n) => {
       const [into, plainInto] = both('int32', Array(n).fill(0), 1)
       kernels.philox(seed, stream, row, first, into)
@@ -345,8 +345,8 @@ test('philox gives the words of rng.ts', () => {
   )
 })
 
-test('dropout masks equal the plain loop, depend only on the sample, and keep the requested fraction', () => {
-  fc.assert(
+test('dropout masks equal the plain loop, depend only on the sample, and keep the requested fraction', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(2 ** 31),
       fc.nat(50),

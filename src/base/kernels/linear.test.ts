@@ -57,8 +57,8 @@ function near(found: ArrayLike<number>, wanted: ArrayLike<number>): void {
   expect(Math.max(...off)).toBeLessThanOrEqual(1e-9)
 }
 
-test('scores, addSlopes, addSquares and addProducts agree with plain loops', () => {
-  fc.assert(
+test('scores, addSlopes, addSquares and addProducts agree with plain loops', async () => {
+  await fc.assert(
     fc.property(some, ({ n, d, lanes, x, w, r }) => {
       const at = (i: number, j: number): number => x[i * d + j]
       const over = (count: number, each: (i: number) => number): number =>

@@ -78,8 +78,8 @@ const shapes = fc.record({
   whole: fc.boolean(),
 })
 
-test('lloyd agrees with the plain loop for any shape, dense or sparse, with ties', () => {
-  fc.assert(
+test('lloyd agrees with the plain loop for any shape, dense or sparse, with ties', async () => {
+  await fc.assert(
     fc.property(shapes, (shape) => compare(shape)),
     { numRuns: 150 },
   )
@@ -119,14 +119,14 @@ test('lloyd without labels, and with values that no float32 score can hold', () 
   expect(() => kernels.survey(rows, 0, 5, 2, records)).toThrow(/within 4 rows, got 0 to 5/)
 })
 
-test('gram agrees with the plain loop and leaves the lower triangle alone', () => {
+test('gram agrees with the plain loop and leaves the lower triangle alone', async () => {
   const shape = fc.record({
     kind: fc.constantFrom<'float32' | 'float64'>('float32', 'float64'),
     n: fc.integer({ min: 0, max: 90 }),
     d: fc.integer({ min: 1, max: 60 }),
     seed: fc.nat(1e6),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(shape, ({ kind, n, d, seed }) => {
       using segment = Segment.create(8 * (n * d + n + (d + 1) ** 2 + d + 1) + gramScratchBytes(d) + 16384, 'gram')
       const random = rng(seed)

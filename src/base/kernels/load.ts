@@ -47,7 +47,7 @@ export function kernelModule(): WebAssembly.Module {
   } catch (cause) {
     throw new BackendError(
       `kernels: kernels.wasm cannot be loaded — expected a readable module at ${file.pathname}, got ${messageOf(cause)} ` +
-        '(build the package, or use Node 20.19 or newer)',
+        '(build the package, or use Node 26 or newer)',
       { file: file.href },
       cause,
     )

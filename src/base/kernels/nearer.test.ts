@@ -7,10 +7,10 @@ import { plainKernels } from '../../../tests/kernels/plain.ts'
 const arena = Segment.create(64 * 2 ** 20, 'nearer tests')
 const kernels = kernelsFor(arena)
 
-test('nearer keeps the minimum of the known distance and the distance to the centre, like the plain loop', () => {
+test('nearer keeps the minimum of the known distance and the distance to the centre, like the plain loop', async () => {
   const shape = fc.record({ n: fc.integer({ min: 0, max: 12 }), d: fc.integer({ min: 1, max: 35 }), bytes: fc.boolean(), start: fc.nat(3) })
-  fc.assert(
-    fc.property(shape, fc.infiniteStream(fc.integer({ min: 0, max: 255 })), ({ n, d, bytes, start }, numbers) => {
+  await fc.assert(
+    fc.property(shape, fc.iterator(fc.nat(255), { minLength: Infinity }), ({ n, d, bytes, start }, numbers) => {
       const next = () => numbers.next().value as number
       const rows = bytes ? arena.allocate('uint8', (n + start) * d, 'rows') : arena.allocate('float32', (n + start) * d, 'rows')
       for (let i = 0; i < rows.length; i++) rows[i] = bytes ? next() : next() / 16

@@ -5,7 +5,7 @@ import { NumberPages, numberTypes } from './number-pages.ts'
 
 const arrays = { float32: Float32Array, float64: Float64Array, int32: Int32Array, uint32: Uint32Array, int64: BigInt64Array }
 
-it('looks numbers up in a dictionary, for any bit width of the indices', () => {
+it('looks numbers up in a dictionary, for any bit width of the indices', async () => {
   const page = fc.integer({ min: 0, max: 17 }).chain((width) =>
     fc.record({
       width: fc.constant(width),
@@ -23,7 +23,7 @@ it('looks numbers up in a dictionary, for any bit width of the indices', () => {
   const packed = segment.allocate('uint8', 2 ** 12, 'packed')
   const cells = segment.allocate('float64', 720, 'cells')
   const readers = new Map(numberTypes.map((type) => [type, new NumberPages(segment, type)]))
-  fc.assert(
+  await fc.assert(
     fc.property(page, ({ width, type, places, parts }) => {
       const entries = new arrays[type](dictionary.buffer, dictionary.byteOffset, 2 ** width)
       for (let i = 0; i < entries.length; i++) entries[i] = type === 'int64' ? BigInt(3 * i) : 3 * i

@@ -32,8 +32,8 @@ const rowUses = fc
     return fc.record({ width: fc.constant(width), w: table, a: table, uses: fc.array(use, { maxLength: 12 }) })
   })
 
-test('addRows and clearRows agree with a plain loop, including duplicates', () => {
-  fc.assert(
+test('addRows and clearRows agree with a plain loop, including duplicates', async () => {
+  await fc.assert(
     fc.property(rowUses, offset, ({ width, w, uses }, at) => {
       const [rows, plainRows] = both(
         'int32',
@@ -62,8 +62,8 @@ test('addRows and clearRows agree with a plain loop, including duplicates', () =
   )
 })
 
-test('updates of single rows give the bits of the dense update, and clear the gradient', () => {
-  fc.assert(
+test('updates of single rows give the bits of the dense update, and clear the gradient', async () => {
+  await fc.assert(
     fc.property(rowUses, offset, ({ width, w: wValues, a: aValues, uses }, at) => {
       const [rows, plainRows] = both(
         'int32',

@@ -43,8 +43,8 @@ function bothBins(bins: readonly number[], width: number): [Bins, Bins] {
   ]
 }
 
-test('histogramCounts counts the listed rows by bin', () => {
-  fc.assert(
+test('histogramCounts counts the listed rows by bin', async () => {
+  await fc.assert(
     fc.property(binned, ({ width, bins, rows: named }) => {
       const [own, plainBins] = bothBins(bins, width)
       const [rows, plainRows] = both('int32', named)
@@ -57,8 +57,8 @@ test('histogramCounts counts the listed rows by bin', () => {
   )
 })
 
-test('rows with the weight −0 are listed last', () => {
-  fc.assert(
+test('rows with the weight −0 are listed last', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(0, -0, 2), { maxLength: 30 }), (some) => {
       const [[weights, plainWeights], [rows, plainRows]] = [both('float32', some), both('int32', some)]
       expect(fast.listBySign(weights, rows, arena.allocate('int32', some.length))).toBe(
@@ -70,10 +70,10 @@ test('rows with the weight −0 are listed last', () => {
   )
 })
 
-test('a partition by a threshold, a set or a code keeps the order of the rows', () => {
+test('a partition by a threshold, a set or a code keeps the order of the rows', async () => {
   const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
   const listed = fc.subarray([...new Array(80).keys()])
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(160), bytes(32), listed, fc.nat(254), fc.nat(1), fc.constantFrom(1, 2), (bins, bits, named, limit, turn, step) => {
       const [[column], [set], [spare]] = [both('uint8', bins), both('uint8', bits), both('int32', named)]
       const [wasm, at, codes] = [exportsOn(column), column.byteOffset, new Uint16Array(bins.buffer)]
@@ -103,9 +103,9 @@ test.each([3, 4000, 4095])('a long column of %i values and gaps gets their place
   for (const ends of [lowest, highest]) expect(sameBytes(ends.subarray(0, count), expected.values)).toBe(true)
 })
 
-test('the bin of a value is the number of cuts below it, and missing values get the last bin', () => {
+test('the bin of a value is the number of cuts below it, and missing values get the last bin', async () => {
   const value = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constant(Number.NaN), fc.float({ noNaN: true, min: -4, max: 4 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 6, maxLength: 60 }), fc.uniqueArray(fc.integer({ min: -3, max: 3 })), (values, some) => {
       const d = 3
       const x = values.slice(0, values.length - (values.length % d))
@@ -143,10 +143,10 @@ test.each([
   ['logistic', 1],
   ['softmax', 3],
   ['squared', 1],
-] as const)('gradients, hessians and loss of %s agree with the plain loop within rounding', (loss, outputs) => {
+] as const)('gradients, hessians and loss of %s agree with the plain loop within rounding', async (loss, outputs) => {
   const run = (kernels: typeof plain, of: Scored) =>
     loss === 'softmax' ? kernels.softmax(of, outputs, units) : kernels[loss](of, loss === 'squared' ? { ...units, hessian: 1024 } : units)
-  fc.assert(
+  await fc.assert(
     fc.property(scored, fc.boolean(), (rows, isWeighted) => {
       const stride = Math.ceil(rows.length / 4) * 4
       const scores = new Float32Array(outputs * stride)

@@ -33,7 +33,7 @@ export function machineMemory(read: ReadText = readText): MachineMemory {
 let unlimitedUntil = 0
 let knownQuota: number | undefined
 
-/** The number of cores that this process may keep busy. On Node 20, `os.availableParallelism()` ignores the CPU quota of a container. */
+/** The number of cores that this process may keep busy. It also respects the CPU quotas of the groups around a container. */
 export function availableCores(): number {
   knownQuota ??= coreQuota()
   return Math.min(availableParallelism(), knownQuota)

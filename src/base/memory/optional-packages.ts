@@ -69,19 +69,17 @@ export async function loadPostgres() {
     const pgpass = (await import('pgpass/lib/helper.js')).default as Pgpass
     return { Client: pg.Client, copyTo: copy.to, pgpass }
   } catch (cause) {
-    throw missingClient('postgres', 'pg pg-copy-streams pgpass@1.0.5', cause)
+    throw missingClient('postgres', 'pg pg-copy-streams pgpass@1.0.6', cause)
   }
 }
 
-/** Later releases of the SDK need Node 22. @throws {BackendError} BACKEND with the command that installs it */
+/** @throws {BackendError} BACKEND with the command that installs the SDK */
 export async function loadS3() {
-  // On Node 20, the SDK would print a long warning about those releases.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   // Bundlers accept a missing package only if it is awaited within `try`.
   try {
     return { S3: (await import('@aws-sdk/client-s3')).S3, Upload: (await import('@aws-sdk/lib-storage')).Upload }
   } catch (cause) {
-    throw missingClient('s3', '@aws-sdk/client-s3@3.1193.0 @aws-sdk/lib-storage@3.1193.0', cause)
+    throw missingClient('s3', '@aws-sdk/client-s3 @aws-sdk/lib-storage', cause)
   }
 }
 
@@ -103,35 +101,11 @@ function missingClient(scheme: string, packages: string, cause: unknown): Backen
 /** The packages of `tutti group` and `tutti site`. They are optional, too. */
 const sitePackages = ['aedes', 'mqtt', 'noise-handshake', 'selfsigned', 'valibot', 'ws']
 
-/** Call it before a module of `sites/` is imported. @throws {BackendError} with the command that installs the right packages */
+/** Call it before a module of `sites/` is imported. @throws {BackendError} with the command that installs the missing packages */
 export function requireSitePackages(): void {
   const { resolve } = createRequire(import.meta.url)
   const missing = sitePackages.filter((name) => !resolve.paths(name)?.some((dir) => existsSync(join(dir, name))))
-  if (missing.length === 0) return refuseCrashingSodium()
+  if (missing.length === 0) return
   const fix = `npm install --include=optional ${missing.join(' ')}`
   throw new BackendError(`sites: a package is missing — groups and sites need ${missing.join(', ')} (run ${fix})`, { package: missing[0] })
-}
-
-/**
- * Since 5.3, sodium-native needs Node-API 10, and an older Node crashes when it loads the binary. package.json therefore asks for 5.2.0,
- * but a package manager may still give noise-handshake a newer copy.
- */
-function refuseCrashingSodium(): void {
-  if (Number(process.versions.napi) >= 10) return
-  const version = sodiumVersion()
-  if (version === undefined || version.localeCompare('5.3', 'en', { numeric: true }) < 0) return
-  const fix = 'use a newer Node, or run npm install --save-exact sodium-native@5.2.0'
-  const text = `sites: sodium-native ${version} would crash — expected Node 22.14 or newer, got ${process.versions.node} (${fix})`
-  throw new BackendError(text, { package: 'sodium-native' })
-}
-
-/** The version that noise-handshake would load. Undefined if it is missing, or no longer needed. */
-function sodiumVersion(): string | undefined {
-  try {
-    let require = createRequire(import.meta.url)
-    for (const user of ['noise-handshake', 'sodium-universal']) require = createRequire(require.resolve(user))
-    return (require('sodium-native/package.json') as { version: string }).version
-  } catch {
-    return undefined
-  }
 }

@@ -10,9 +10,9 @@ import { maximumSegmentBytes, Segment } from './segment.ts'
 
 const dtypes: readonly DType[] = ['float32', 'float64', 'int32', 'uint8', 'bool']
 
-test('allocations are zero, aligned to 64 bytes, disjoint and outside the reserved part', () => {
+test('allocations are zero, aligned to 64 bytes, disjoint and outside the reserved part', async () => {
   const request = fc.record({ dtype: fc.constantFrom(...dtypes), length: fc.nat(300) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 12 }), (requests) => {
       using segment = Segment.create(
         requests.reduce((sum, { dtype, length }) => sum + allocationBytes(dtype, length), 0),

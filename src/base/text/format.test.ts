@@ -86,8 +86,8 @@ describe('units', () => {
     expect(formatMetric('inertia', 152_345.6)).toBe('152,346')
   })
 
-  it('keeps numbers within half a percent, whatever their size', () => {
-    fc.assert(
+  it('keeps numbers within half a percent, whatever their size', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 1e-12, max: 1e15, noNaN: true }), (value) => {
         const back = Number(formatNumber(value).replaceAll(',', ''))
         expect(Math.abs(back - value) / value).toBeLessThanOrEqual(0.0051)

@@ -10,8 +10,8 @@ describe('html', () => {
     )
   })
 
-  it('escapes every character that could start markup or end an attribute', () => {
-    fc.assert(fc.property(fc.string(), (text) => !/[<>"']/.test(escapeHtml(text))))
+  it('escapes every character that could start markup or end an attribute', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => !/[<>"']/.test(escapeHtml(text))))
   })
 
   it('treats only Markup instances as markup, not data that looks like one', () => {
@@ -21,9 +21,9 @@ describe('html', () => {
 })
 
 describe('inlineJson', () => {
-  it('round-trips through a script element', () => {
+  it('round-trips through a script element', async () => {
     const nasty = fc.oneof(fc.string(), fc.constantFrom('</script>', '<!--<script>', ']]>', '\u2028\u2029', '&lt;', '$&'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.record({ name: nasty, value: fc.integer() })), (data) => {
         const text = inlineJson(data)
         expect(text).not.toMatch(/[<>\u2028\u2029]/)

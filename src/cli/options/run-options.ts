@@ -344,8 +344,8 @@ export function addOptions(command: Command, options: readonly RunOption[]): Com
     const made = new Option(option.value === undefined ? flag : `${flag} <${option.value}>`, option.doc).helpGroup(option.group)
     if (option.value !== undefined) made.argParser(parserOf(option))
     if (option.path) declarePath(made, option.path)
-    command.addOption(made)
-    // commander gives it the default true, which would override a configuration file or a resumed run.
+    // Without a default, commander would set true, which would override a configuration file or a resumed run.
+    command.addOption(option.negated ? made.default(null) : made)
     if (option.negated) delete command.opts()[option.name]
   }
   return command

@@ -74,9 +74,9 @@ describe('values of the command line', () => {
     expect(() => parseOneOf(['threads', 'mpi'])('tcp')).toThrow("expected threads | mpi, got 'tcp'")
   })
 
-  it('converts between camelCase and kebab-case without loss', () => {
+  it('converts between camelCase and kebab-case without loss', async () => {
     const name = fc.stringMatching(/^[a-z]+([A-Z][a-z]*)*$/)
-    fc.assert(
+    await fc.assert(
       fc.property(name, (camel) => {
         expect(camelCase(kebabCase(camel))).toBe(camel)
       }),

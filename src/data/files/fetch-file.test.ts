@@ -80,7 +80,7 @@ it.each<[string, Step]>([
   ['gzip content that is cut', send(200, { 'content-encoding': 'gzip' }, gzipSync(text).subarray(0, -10))],
   ['br content that is cut', send(200, { 'content-encoding': 'br' }, brotliCompressSync(text).subarray(0, -3))],
   ['HTTP 202', send(202)],
-  ['HTTP 302', send(302, { location: '/' })],
+  ['the redirects form a loop', send(302, { location: '/' })],
 ])('fails with "%s"', async (reason, step) => {
   await expect(fetched([step])).rejects.toThrow(reason)
 })

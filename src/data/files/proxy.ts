@@ -10,6 +10,8 @@ const agents = new Map<string, Dispatcher>()
 export async function proxyAgent(timeoutMs: number): Promise<Dispatcher> {
   const undici = await import('undici')
   const connect = { timeout: Math.min(timeoutMs, 10_000) }
+  // With HTTP/2, parallel downloads would share one connection, and break together.
+  const allowH2 = false
   // An abort does not end the wait for a tunnel, so a silent proxy would keep the process alive.
   const clientFactory = (proxy: URL, own: object): Dispatcher =>
     withoutReconnects(new undici.Pool(proxy, { ...own, headersTimeout: timeoutMs }))
@@ -17,7 +19,9 @@ export async function proxyAgent(timeoutMs: number): Promise<Dispatcher> {
   const factory = (origin: string | URL): Dispatcher => {
     const uri = proxyFor(new URL(origin))
     // Many proxies allow tunnels only for https.
-    return uri === undefined ? new undici.Pool(origin, { connect }) : new undici.ProxyAgent({ uri, proxyTunnel: false, clientFactory })
+    return uri === undefined
+      ? new undici.Pool(origin, { connect, allowH2 })
+      : new undici.ProxyAgent({ uri, proxyTunnel: false, clientFactory, allowH2 })
   }
   const setting = [timeoutMs, ...['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'].map(variable)].join(' ')
   const dispatcher = agents.get(setting) ?? new undici.Agent({ factory })

@@ -42,7 +42,7 @@ const passingStatuses = [408, 429, ...Array.from({ length: 100 }, (_, at) => 500
 /** @throws {TransferFault} if there is no answer, if the server stays busy, or if the signal is aborted */
 export async function request(url: URL, options: RequestOptions = {}): Promise<Answer> {
   const { method = 'GET', timeoutMs = usualPatience.timeoutMs, signal } = options
-  const { interceptors, DecoratorHandler } = await import('undici')
+  const { interceptors } = await import('undici')
   let hasAnswer = false
   let failures = 0
   async function mayRetry(error: Failure): Promise<boolean> {
@@ -53,14 +53,7 @@ export async function request(url: URL, options: RequestOptions = {}): Promise<A
     return delayMs < Infinity && (await pause(delayMs, true, { signal }).catch(() => false))
   }
   const retry: RetryHandler.RetryCallback = (error, _, done) => void mayRetry(error).then((may) => done(may ? null : error))
-  // The retries of undici would take `103 Early Hints` for the answer, and fail if a proxy repeats the ETag.
-  const tidyHeads: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (sent, handler) => {
-    const onHeaders: typeof handler.onHeaders = (status, raw, ...rest) =>
-      status < 200 || handler.onHeaders!(status, withOneTag(raw), ...rest)
-    return dispatch(sent, Object.assign(new DecoratorHandler(handler), { onHeaders }))
-  }
   const dispatcher = (await proxyAgent(timeoutMs)).compose(
-    tidyHeads,
     interceptors.retry({ statusCodes: passingStatuses, retry }),
     interceptors.redirect({ maxRedirections: method === 'GET' ? 20 : 0 }),
   )
@@ -71,7 +64,7 @@ export async function request(url: URL, options: RequestOptions = {}): Promise<A
     headers: { 'user-agent': 'tutti', accept: '*/*', 'accept-encoding': 'identity', ...options.headers },
     headersTimeout: timeoutMs,
     bodyTimeout: timeoutMs,
-    signal,
+    signal: signal ?? null,
   })
   try {
     const { statusCode, headers, body } = await unlessAborted(sent, signal)
@@ -81,13 +74,6 @@ export async function request(url: URL, options: RequestOptions = {}): Promise<A
   } catch (cause) {
     throw new TransferFault(cause instanceof Error ? reasonOf(cause, url, timeoutMs) : String(cause))
   }
-}
-
-/** @param raw - Names and values in turn */
-function withOneTag(raw: Buffer[]): Buffer[] {
-  const isTag = (at: number): boolean => /^etag$/i.test(String(raw[at - (at % 2)]))
-  const first = raw.findIndex((_, at) => isTag(at))
-  return raw.filter((_, at) => at <= first + 1 || !isTag(at))
 }
 
 /** undici notices an abort only after it has connected. */
@@ -139,6 +125,7 @@ export const statusText = (status: number): string =>
 
 function reasonOf(error: Failure, url: URL, timeoutMs: number): string {
   if (error.statusCode) return error.statusCode >= 300 ? statusText(error.statusCode) : error.message
+  if (error.message.startsWith('Redirect loop')) return 'the redirects form a loop'
   const [code, proxy] = [causeCode(error), proxyVariable(url)]
   if (code === 'UND_ERR_HEADERS_TIMEOUT') return `no response for ${timeoutMs} ms`
   return `fetch failed (${code}${proxy ? `, with ${proxy}` : ''})`

@@ -6,13 +6,13 @@ import { matchesOf, termFinder, termsIn } from './terms.ts'
 
 const texts = fc.string({ unit: fc.oneof(fc.constantFrom('a', 'A', 'abcdefghijk', ' ', '\0'), fc.nat(127).map(String.fromCharCode)) })
 
-it('finds the tokens of the pattern for all scripts', () => {
+it('finds the tokens of the pattern for all scripts', async () => {
   const [tokens, known] = [new AsciiTokens(asciiForm), [] as string[]]
   const isSame = fc.property(texts, (text) => {
     const found = tokens.numbersIn(text, (token) => known.push(token) - 1).map((number) => known[number])
     expect(found).toEqual(matchesOf(analyzers.word.pattern, text.toLowerCase()))
   })
-  fc.assert(isSame, { numRuns: 500 })
+  await fc.assert(isSame, { numRuns: 500 })
 })
 
 it('finds the terms of a vocabulary that exceeds its cache', () => {

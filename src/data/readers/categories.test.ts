@@ -7,9 +7,9 @@ it('sorts many ids', () => {
   expect(sorted(texts).words).toEqual([...new Set(texts)].sort())
 })
 
-it('sorts like Array.sort, and merges equal texts', () => {
+it('sorts like Array.sort, and merges equal texts', async () => {
   const unit = fc.constantFrom('a', 'b', ' ', '~', '\0', '\n', '\x7F', 'é', '😀', '\uFFFD', 'a long prefix', 'a long prefix')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit, maxLength: 4 }), { maxLength: 600, size: 'max' }), (texts) => {
       const { words, numbers } = sorted(texts)
       expect(words).toEqual([...new Set(texts)].sort())

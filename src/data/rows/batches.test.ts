@@ -8,8 +8,8 @@ import { partition } from './partition.ts'
 const real = ({ rows, count }: Batch): number[] => [...rows.subarray(0, count)]
 
 describe('Batches, shared order', () => {
-  it('the batches of all workers form the global batches of the epoch', () => {
-    fc.assert(
+  it('the batches of all workers form the global batches of the epoch', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60 }),
         fc.integer({ min: 1, max: 5 }),

@@ -32,8 +32,8 @@ describe('epochOrder', () => {
 })
 
 describe('sortByKey', () => {
-  it('sorts stably by key', () => {
-    fc.assert(
+  it('sorts stably by key', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.integer({ min: 0, max: 2 ** 32 - 1 }), fc.integer({ min: 0, max: 3 }))), (keys) => {
         const values = Int32Array.from(keys, (_, i) => i)
         const expected = [...values].sort((a, b) => keys[a] - keys[b] || a - b)

@@ -27,8 +27,8 @@ const kinds: readonly PartitionOptions[] = [
 ]
 
 describe.each(kinds)('partition $kind', (options) => {
-  it('assigns every row exactly once', () => {
-    fc.assert(
+  it('assigns every row exactly once', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 40, max: 300 }), fc.integer({ min: 1, max: 20 }), (rows, workers) => {
         const { rows: parts } = partition(labelled(rows), workers, options)
         expect(parts).toHaveLength(workers)
@@ -99,8 +99,8 @@ describe('partition', () => {
 })
 
 describe('partitionColumns', () => {
-  it('assigns every column exactly once', () => {
-    fc.assert(
+  it('assigns every column exactly once', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 100 }),
         fc.integer({ min: 1, max: 9 }),

@@ -40,7 +40,7 @@ function expectRows(part: Dataset, expected: readonly number[]): void {
   expect(withoutColumn(part, 0).missingValues ?? 0).toBe(expected.filter((row) => row % 100 === 0).length)
 }
 
-it('draws the smallest keys of each class, even if the first window misses', () => {
+it('draws the smallest keys of each class, even if the first window misses', async () => {
   const table = largeTable()
   const property = fc.property(fc.nat(), fc.nat(10), fc.constantFrom(0.1, 4.5), (seed, tenths, deviations) => {
     const keys = rows.map((row) => word(seed, 10, row, 0))
@@ -54,7 +54,7 @@ it('draws the smallest keys of each class, even if the first window misses', () 
         rows.filter((row) => drawn.has(row) === (part === 'passing')),
       )
   })
-  fc.assert(property, { numRuns: 8 })
+  await fc.assert(property, { numRuns: 8 })
 })
 
 it('finds the last labelled rows across a split without labels', () => {

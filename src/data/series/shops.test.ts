@@ -47,7 +47,7 @@ describe.each(['daily', 'hourly'])('%s shops', (kind) => {
     }
   }
 
-  it('keep all recent rows, and continue at their current opening hours, in a fit and after newer rows', () => {
+  it('keep all recent rows, and continue at their current opening hours, in a fit and after newer rows', async () => {
     const property = fc.property(fc.array(shop, { minLength: 1, maxLength: 3 }), (shops) => {
       const between = (first: number, last: number) => tableOf(shops.flatMap((each, at) => salesOf(each, at, first, last)))
       expectRight(regularSeries(between(0, end), columns).series, shops)
@@ -55,6 +55,6 @@ describe.each(['daily', 'hourly'])('%s shops', (kind) => {
       const rows = new SeriesRows(newer, targetValues(newer), columns, { timeline, dates: 'year' })
       expectRight(extendSeries(series, rows, { timeline, gaps: 'unknown' }).series, shops)
     })
-    fc.assert(property, { numRuns: kind === 'daily' ? 12 : 2 })
+    await fc.assert(property, { numRuns: kind === 'daily' ? 12 : 2 })
   })
 })

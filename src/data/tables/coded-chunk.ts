@@ -19,12 +19,12 @@ export function codedChunk(bytes: ArrayBuffer, decoder: Decoder, range: RowRange
   // The missing value comes first, then the dictionary, and then the values of pages that do not use it.
   const values: unknown[] = [null]
   const codes = new Int32Array(range.end - range.start)
-  for (let first = 0; first < range.end; ) {
+  for (let first = 0; first < range.end;) {
     requirePage(reader.offset < bytes.byteLength)
     const header = parquetHeader(reader)
     if (header.type === 'DICTIONARY_PAGE') {
       requirePage(values.length === 1)
-      for (const value of convert(readPage(reader, header, decoder, undefined, undefined, 0).data!, decoder)) values.push(value)
+      for (const value of convert(readPage(reader, header, decoder, undefined, 0).data!, decoder)) values.push(value)
       continue
     }
     const packed = new Uint8Array(bytes, reader.offset, header.compressed_page_size)

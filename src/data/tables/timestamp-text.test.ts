@@ -2,8 +2,8 @@ import { expect, it } from 'vitest'
 import { fc } from '../../../tests/property.ts'
 import { timestampText } from './timestamp-text.ts'
 
-it('writes every date as JavaScript does', () => {
-  fc.assert(
+it('writes every date as JavaScript does', async () => {
+  await fc.assert(
     fc.property(fc.date({ noInvalidDate: true }), (date) => {
       expect(timestampText(BigInt(date.getTime()), 3)).toBe(date.toJSON().replace(/(\.000)?Z/, ''))
     }),

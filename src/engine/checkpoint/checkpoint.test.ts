@@ -16,8 +16,8 @@ const common = { worldSize: 2, programHash: 'p', state: {} }
 const tensor = (...values: number[]) => ({ shape: [values.length], values: Float32Array.from(values) })
 
 describe('safetensors', () => {
-  it('decodes exactly what was encoded', () => {
-    fc.assert(
+  it('decodes exactly what was encoded', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.stringMatching(/^[a-z/.]{1,12}$/), fc.float32Array({ maxLength: 50 }), { maxKeys: 6 }), (arrays) => {
         const tensors = Object.fromEntries(
           Object.entries(arrays).map(([name, values]) => [name, { shape: [values.length], values: values.slice() }]),
@@ -77,7 +77,7 @@ describe('checkpoint', () => {
     expect(() => readTensors(dir, manifest, 2)).toThrow(/has 2 workers — got rank 2/)
   })
 
-  it('rejects a missing checkpoint, a damaged manifest and an unknown version', () => {
+  it('rejects a missing checkpoint, a damaged manifest and an unknown version', async () => {
     expect(() => readManifest(dir)).toThrow(/no checkpoint in/)
     writeFileSync(join(dir, 'latest.json'), '{')
     expect(() => readManifest(dir)).toThrow(CheckpointError)
@@ -90,7 +90,7 @@ describe('checkpoint', () => {
       fc.json(),
       fc.constantFrom(...Object.keys(manifest)).map((name) => JSON.stringify({ ...manifest, [name]: null })),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(damage, (text) => {
         writeFileSync(join(dir, 'latest.json'), text)
         expect(() => readManifest(dir)).toThrow(CheckpointError)

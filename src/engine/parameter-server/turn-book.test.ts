@@ -3,7 +3,7 @@ import { fc } from '../../../tests/property.ts'
 import type { Program } from '../program/program.ts'
 import { TurnBook, turnBookMemory, turnWord } from './turn-book.ts'
 
-it('assigns every batch once, in whichever order the workers finish their turns', () => {
+it('assigns every batch once, in whichever order the workers finish their turns', async () => {
   const size = (max: number) => fc.integer({ min: 1, max })
   const order = fc.array(fc.nat(6), { minLength: 1, maxLength: 30 })
   const property = fc.property(size(7), size(12), fc.nat(9), size(40), order, (workers, length, firstStep, more, picks) => {
@@ -22,5 +22,5 @@ it('assigns every batch once, in whichever order the workers finish their turns'
     }
     expect([batches.length, new Set(batches).size]).toEqual([workers * more, workers * more])
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

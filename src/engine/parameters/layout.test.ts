@@ -41,8 +41,8 @@ it('rejects a parameter in two buckets, or in none', () => {
   expect(() => layoutParameters([spec('w', 2), spec('v', 2)], [['w']])).toThrow(/v in no bucket/)
 })
 
-it('fills buckets in order, and exceeds the limit only for a single parameter', () => {
-  fc.assert(
+it('fills buckets in order, and exceeds the limit only for a single parameter', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 20 }),
       fc.integer({ min: 64, max: 2000 }),

@@ -1,6 +1,5 @@
 /** Runs a system of roles on a fabric: counts the memory, creates a {@link Site} for each rank, runs its role, and returns the result. */
 import { deviceOf } from '../device/device-of.ts'
-import { compileLater } from '../job/compile-later.ts'
 import { blockRange } from '../../base/block-range.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
@@ -122,7 +121,6 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
     shared: { memory: code.layOutShared?.(shape, (...of) => rank.shared(...of)), kernels: kernelsFor(rank.segment) },
   }
   yield comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`)
-  using _ = code.worksInKernels ? compileLater(rank) : undefined
   clock.start()
   const role = roleNamed(code, site.role)(site) as Task<Outcome | undefined>
   const outcome = (yield* rank.isVirtual ? clock.pausingAtPromises(role) : role) as Outcome | undefined

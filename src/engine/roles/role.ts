@@ -345,7 +345,7 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
   readonly takesCodes?: boolean
   /** The size of a worker's outbox, in bytes. With 0 there are no messages, which makes `sumStatistic` faster on `mpi` (default: 1 MiB). */
   readonly outboxBytes?: number
-  /** Kernels do nearly all work of a step, so optimising the JavaScript around them costs more than it saves. */
+  /** @deprecated It has no effect. It was a hint for the compiler of Node 20. */
   readonly worksInKernels?: boolean
   /** Whether a run of this shape needs its outbox (default: true). */
   sendsMessages?(shape: RoleShape<O, Input>): boolean

@@ -11,13 +11,12 @@ import { countBytes } from '../../base/memory/allocate.ts'
 import { execute } from '../program/executor.ts'
 import { batchParts } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
-import { compileLater } from '../job/compile-later.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedPart } from '../parameters/layout.ts'
 import { OverlapQueue, serveOverlap } from '../exchange/overlap.ts'
 import { GradientSum } from '../exchange/gradient-sum.ts'
 import { Pieces } from '../buffers/pieces.ts'
-import { isAsynchronous, programHash, walk } from '../program/program.ts'
+import { isAsynchronous, programHash } from '../program/program.ts'
 import { layOutRank, layOutShared, layOutStaging, overlappedSum } from './rank-memory.ts'
 import type { RankResult } from '../job/rank-result.ts'
 import { attachRows, type PlacedInfo, placeRows } from '../rows/rank-rows.ts'
@@ -36,9 +35,6 @@ import { handOver, setParameters } from './rank-parameters.ts'
 
 /** From this many parameters on, huge pages speed up the lookups in tables, and the copies between MPI processes. */
 const hugeLength = 2 ** 18
-
-/** A run with more instructions than this repays the time that V8 needs to optimise them. */
-const fewInstructions = 30_000
 
 /** The result of `prepare` that the ranks of its process get. */
 interface DataInfo extends PlacedInfo<{ own: unknown; validation?: unknown; test?: unknown }> {
@@ -85,8 +81,6 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   try {
     // Every wait of every step passes through this generator, so V8 compiles it during the run. It is small, because that delays all ranks.
     const { trainer, finish } = yield* setUp(rank, shard)
-    const isShort = rank.job.steps * [...walk(rank.job.program.body)].length <= fewInstructions
-    using _ = isShort ? compileLater(rank) : undefined
     yield* execute(rank.job.program, rank, trainer)
     return yield* finish()
   } finally {

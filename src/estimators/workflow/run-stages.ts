@@ -1,12 +1,8 @@
 import { throwIfAborted } from '../../base/abort.ts'
-import { compileOnlyHotCode } from '../../base/v8-flags.ts'
-import { workersOfRows } from '../../data/splits/holders.ts'
-import { usesMpi } from '../../fabric/launch.ts'
 import { EarlyRefit } from './early-refit.ts'
 import { FitFolder } from './fit-folder.ts'
 import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { StageClock } from '../../base/stage-clock.ts'
-import { fabricOf } from '../../fabric/host-choice.ts'
 import type { Pipeline } from '../pipeline.ts'
 
 /** The work of one kind of fit, such as a table or time series. */
@@ -51,8 +47,6 @@ export async function inStages<Candidate, Judged, Model extends { save(path: str
 export async function runStages(place: RowPlace, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const { estimator, split, test, weight, embed, embedColumns, refit = true, task: __, within, flags: _, out, resume, ...others } = options
   const { table, task } = place
-  // The driver of such a table runs much code, but each part only briefly.
-  using _tuned = usesMpi(fabricOf(options)) && workersOfRows(table) ? compileOnlyHotCode() : undefined
   const clock = listener.clock ?? new StageClock('hold out')
   clock.enter('hold out')
   const dir = out ?? resume

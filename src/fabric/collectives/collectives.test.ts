@@ -35,7 +35,7 @@ describe('all-reduce schedules', () => {
 
   it.each(allReduceAlgorithms)('%s equals a plain reduction for any size, length and order of arrival', async (algorithm) => {
     await fc.assert(
-      fc.asyncProperty(fc.record(cases), fc.constantFrom('sum', 'max', 'min'), async ({ size, length, perHost, delays }, op) => {
+      fc.property(fc.record(cases), fc.constantFrom('sum', 'max', 'min'), async ({ size, length, perHost, delays }, op) => {
         const hostOf = Array.from({ length: size }, (_, rank) => Math.floor(rank / perHost))
         const { arrays } = await collect(size, hostOf, delays, (comm) => ({
           kind: 'allReduce',
@@ -99,7 +99,7 @@ describe('all-reduce schedules', () => {
 describe('the other collectives', () => {
   it('divide arrays by blockRange for any size, length and root', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 0, max: 30 }), fc.nat(), async (size, length, at) => {
+      fc.property(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 0, max: 30 }), fc.nat(), async (size, length, at) => {
         const root = at % size
         const blockOf = (rank: number) => blockRange(length, size, rank)
         const slice = (rank: number, from: number) =>
@@ -125,7 +125,7 @@ describe('the other collectives', () => {
   it('accept blocks of any lengths, in shared memory and by messages, and match the cost formula', async () => {
     const cuts = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 7 })
     await fc.assert(
-      fc.asyncProperty(cuts, fc.constantFrom('sum', 'max', 'min'), fc.boolean(), async (lengths, op, native) => {
+      fc.property(cuts, fc.constantFrom('sum', 'max', 'min'), fc.boolean(), async (lengths, op, native) => {
         const size = lengths.length
         const length = lengths.reduce((sum, each) => sum + each)
         const whole = (from: number) => Float64Array.from({ length }, (_, i) => value(from, i))

@@ -11,7 +11,7 @@ import { type Installation, mpiSettingsFiles, outputOf, prefixOf } from './insta
 export type KitFiles = Map<string, string>
 
 /** Packages that no worker loads: the bundler, the calendars, and the clients of sites and databases. */
-const driverOnly = /^(esbuild|date-holidays|aedes|mqtt|noise-handshake|selfsigned|sodium-native|valibot|ws|pg.*)$/
+const driverOnly = /^(esbuild|date-holidays|aedes|mqtt|noise-handshake|selfsigned|valibot|ws|pg.*)$/
 /** Libraries that must match the system of the host. */
 const systemLibrary = /^(ld-linux|lib(c|m|mvec|dl|rt|util|resolv|pthread)\.so)/
 /** The hosts have their own C++ libraries, which suit their C library. Only a copy in an environment such as conda's may be newer. */

@@ -4,8 +4,8 @@ import { fc } from '../../../tests/property.ts'
 import { FrameReader, frame, frameParts } from './frames.ts'
 
 describe('frames', () => {
-  it('are read back unchanged, however the stream is split', () => {
-    fc.assert(
+  it('are read back unchanged, however the stream is split', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.anything({ maxDepth: 1 })), fc.array(fc.integer({ min: 1, max: 20 })), (values, cuts) => {
         const bytes = Buffer.concat(values.map(frame))
         const out: unknown[] = []

@@ -53,7 +53,7 @@ const reader = new FrameReader((message) => {
   else if (message instanceof Uint8Array) parentPort?.postMessage(message)
   else peers.push(message as Peer)
 })
-socket.on('data', (chunk) => reader.push(chunk))
+socket.on('data', (chunk: Buffer) => reader.push(chunk))
 socket.on('close', async () => {
   clearInterval(beats)
   parentPort?.postMessage('lost')

@@ -127,7 +127,7 @@ export async function controlRun(
     host.command(message)
   }
   const reader = new FrameReader((message) => command(message as DownMessage))
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     silence?.heard()
     reader.push(chunk)
   })

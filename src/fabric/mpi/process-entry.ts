@@ -33,7 +33,7 @@ shieldProcess()
 const leader = startThread()
 const driverLost = new AbortController()
 const lifeline = new Worker(new URL('./lifeline-thread.js', import.meta.url), { workerData, execArgv: [] })
-lifeline.on('error', (error) => {
+lifeline.on('error', (error: Error) => {
   process.stderr.write(`tutti: ${error.message}\n`)
   setTimeout(() => {
     endDaemon(true)

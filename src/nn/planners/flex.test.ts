@@ -41,8 +41,8 @@ test('the time of a step includes computation and messages', () => {
   expect(secondsOf(two, 2, [units, units])).toBeCloseTo(3 + 2 * (0.1 + 0.25) + 0.1 + 0.1, 9)
 })
 
-test('the search finds the same cost as an exhaustive search', () => {
-  fc.assert(
+test('the search finds the same cost as an exhaustive search', async () => {
+  await fc.assert(
     fc.property(smallNetworks(4), fc.integer({ min: 2, max: 4 }), (all, workers) => {
       const layers = all.slice(0, workers === 4 ? 2 : workers === 3 ? 3 : 4)
       const strategies = combinations(layers.length, configurationsOf(workers))

@@ -3,8 +3,8 @@ import { fc } from '../../../tests/property.ts'
 import { combinations, smallNetworks } from '../../../tests/small-networks.ts'
 import { spreadLayers } from './index.ts'
 
-test('the search comes within 5 % of an exhaustive search', () => {
-  fc.assert(
+test('the search comes within 5 % of an exhaustive search', async () => {
+  await fc.assert(
     fc.property(smallNetworks(7), (layers) => {
       const makespan = (placed: readonly number[]): number => {
         const busy = [0, 1, 2].map((machine) =>

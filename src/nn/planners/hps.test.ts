@@ -14,8 +14,8 @@ const links = { workers: 4, operationsPerS: 1000, bandwidthBytesPerS: 20_000, la
 const networks = (most: number): fc.Arbitrary<NetworkLayer[]> =>
   smallNetworks(most).map((layers) => layers.map((layer, l) => ({ ...layer, kind: l % 3 === 0 ? 'embedding' : 'dense' })))
 
-test('stages get the same numbers of machines as with an exhaustive search', () => {
-  fc.assert(
+test('stages get the same numbers of machines as with an exhaustive search', async () => {
+  await fc.assert(
     fc.property(
       networks(4),
       fc.array(fc.constantFrom(cpu, gpu), { minLength: 4, maxLength: 4 }),
@@ -42,8 +42,8 @@ test.each([
   [12, 2, [cpu, gpu]],
   // The goal is 2 % here too, but it is missed. One of these four networks, whose best plan changes the type four times, costs 16 % more.
   [7, 17, [cpu, gpu, old]],
-])('up to %i layers: within %i percent of the cheapest plan, and never more expensive than a single type', (most, percent, types) => {
-  fc.assert(
+])('up to %i layers: within %i percent of the cheapest plan, and never more expensive than a single type', async (most, percent, types) => {
+  await fc.assert(
     fc.property(networks(most), (layers) => {
       const machines = { ...links, types }
       const limit = stageSeconds(layers, machines, { start: 0, end: layers.length, machines: links.workers, type: cpu })

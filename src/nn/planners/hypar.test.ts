@@ -15,8 +15,8 @@ function bytesOf(layers: readonly NetworkLayer[], halves: readonly string[]): nu
   }, 0)
 }
 
-test('two groups: the search finds the same cost as an exhaustive search', () => {
-  fc.assert(
+test('two groups: the search finds the same cost as an exhaustive search', async () => {
+  await fc.assert(
     fc.property(smallNetworks(8), (layers) => {
       const all = combinations(layers.length, ['rows', 'inputs']).map((halves) => 2 * bytesOf(layers, halves))
       const { cost, rowsOnlyCost, layers: shares } = spreadLayers('hypar', layers, { workers: 2 })

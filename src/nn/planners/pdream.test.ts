@@ -26,8 +26,8 @@ function everyPipeline(layers: readonly NetworkLayer[], machines: number, bounda
   })
 }
 
-test('the search finds the same cost as an exhaustive search', () => {
-  fc.assert(
+test('the search finds the same cost as an exhaustive search', async () => {
+  await fc.assert(
     fc.property(smallNetworks(7), fc.integer({ min: 1, max: 4 }), (layers, workers) => {
       const { cost, rowsOnlyCost, speedup } = spreadLayers('pdream', layers, { workers, ...speeds })
       expect(cost).toBeCloseTo(Math.min(...everyPipeline(layers, workers)), 9)

@@ -54,8 +54,8 @@ function bytesOf(step: readonly Operator[], held: ReadonlyMap<string, string>): 
   return step.reduce((sum, { tensors, forms }) => sum + Math.min(...forms.map((form) => costOf(tensors, form))), 0)
 }
 
-test('two groups: the search finds the same cost as trying every tiling of every tensor', () => {
-  fc.assert(
+test('two groups: the search finds the same cost as trying every tiling of every tensor', async () => {
+  await fc.assert(
     fc.property(smallNetworks(2), (layers) => {
       const step = trainingStep(layers)
       const names = [...new Set(step.flatMap(({ tensors }) => tensors.map(([, name]) => name)))]
@@ -67,8 +67,8 @@ test('two groups: the search finds the same cost as trying every tiling of every
   )
 })
 
-test('with large activations all layers are split by rows, as in bsp; with large weights none is, at less than half the cost', () => {
-  fc.assert(
+test('with large activations all layers are split by rows, as in bsp; with large weights none is, at less than half the cost', async () => {
+  await fc.assert(
     fc.property(smallNetworks(5), fc.constantFrom(2, 4), (layers, workers) => {
       const activations = layers.map((layer) => ({ ...layer, inputBytes: layer.inputBytes * 1e5, outputBytes: layer.outputBytes * 1e5 }))
       const rows = spreadLayers('soyb', activations, { workers })

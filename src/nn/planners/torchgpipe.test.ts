@@ -11,9 +11,9 @@ function best(numbers: readonly number[], runs: number): number {
   return Math.min(...numbers.slice(runs - 1).map((_, n) => Math.max(sum(numbers.slice(0, n + 1)), best(numbers.slice(n + 1), runs - 1))))
 }
 
-test('block sums differ by at most the largest number, and so do the largest block and the optimum', () => {
+test('block sums differ by at most the largest number, and so do the largest block and the optimum', async () => {
   const numbers = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 1, maxLength: 10 })
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.integer({ min: 1, max: 4 }), (row, wanted) => {
       const runs = Math.min(wanted, row.length)
       const ends = blockPartition(row, runs)

@@ -2,7 +2,6 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
-import { tuneForPass } from '../../base/v8-flags.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
@@ -36,7 +35,6 @@ export class TaskServer {
         this.#calls.set(message.call, async (item) => {
           started ??= startTask(message.task, deserialize(message.input))
           const handle = await started
-          using _ = tuneForPass()
           return await handle(item)
         })
         return

@@ -57,7 +57,7 @@ const require = Object.assign((name) => tuttiRequire(${ownName}.test(name) ? "${
     metafile: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     // These two settings make esbuild take the same files as Node.
     conditions: ['module-sync'],
     ignoreAnnotations: true,

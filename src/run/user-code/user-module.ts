@@ -1,6 +1,6 @@
 /**
- * Imports a user's file: a system (`--system ./my-system.ts`), a script (`tutti exec`), a configuration or a benchmark. Node 20 cannot
- * import `.ts`, so TypeScript is bundled into one `.mjs` file with a hash in its name. JavaScript is imported directly.
+ * Imports a user's file: a system (`--system ./my-system.ts`), a script (`tutti exec`), a configuration or a benchmark. Node only strips
+ * types, and cannot run an enum. So TypeScript is bundled into one `.mjs` file with a hash in its name. JavaScript is imported directly.
  *
  * The bundle is stored in the nearest `node_modules` above the user's file, so it finds the same packages as that file. The exception is
  * `tutti`, which always means the running package, so that its classes and tables exist only once.
@@ -73,7 +73,7 @@ async function bundle(source: string): Promise<Uint8Array> {
       write: false,
       format: 'esm',
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       packages: 'external',
       sourcemap: 'inline',
       logLevel: 'silent',
@@ -124,7 +124,7 @@ export function placeOfFile(transform: typeof import('esbuild').transform, hasPa
           'import.meta.filename': JSON.stringify(path),
           ...(isPlain && { __dirname: JSON.stringify(dirname(path)), __filename: JSON.stringify(path) }),
         }
-        const { code } = await transform(text, { loader, define, sourcefile: path, target: 'node20' })
+        const { code } = await transform(text, { loader, define, sourcefile: path, target: 'node26' })
         return { contents: code, loader: 'js' }
       })
     },

@@ -59,16 +59,16 @@ describe('messages', () => {
 })
 
 describe('the decoder survives', () => {
-  it('any bytes', () => {
-    fc.assert(
+  it('any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => survives(Buffer.from(bytes))),
       seeded,
     )
   })
 
-  it('changed and cut messages', () => {
+  it('changed and cut messages', async () => {
     const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...samples), changes, fc.nat(400), ([, message], all, end) => {
         const bytes = encode(message)
         for (const [at, byte] of all) bytes[at % bytes.length] = byte
@@ -78,13 +78,13 @@ describe('the decoder survives', () => {
     )
   })
 
-  it('any value in any field', () => {
+  it('any value in any field', async () => {
     const values = fc.oneof(
       fc.jsonValue({ stringUnit: 'binary' }),
       fc.record({ $: fc.tuple(fc.constantFrom('uint8', 'NaN'), fc.jsonValue()) }),
     )
     const names = (of: object) => fc.oneof(fc.constantFrom(...Object.keys(of)), fc.string({ unit: 'binary' }))
-    fc.assert(
+    await fc.assert(
       fc.property(names(start), names(start.request), values, (outer, inner, value) => {
         survives(framed(JSON.stringify({ ...start, [outer]: value })))
         survives(framed(JSON.stringify({ ...start, request: { ...start.request, [inner]: value } })))

@@ -35,7 +35,7 @@ export interface Login {
 /** Returns a client that has subscribed to its topics. It never reconnects. @throws {TransportError} with the `stage` in its details */
 export async function dial({ url: text, certificate }: Contact, login: Login, stop: AbortSignal): Promise<MqttClient> {
   const url = new URL(text)
-  // `AbortSignal.any` would leak its listeners on Node 20, and a site dials for days.
+  // Unlike `AbortSignal.any`, this signal cannot fire once the connection stands.
   const limit = new AbortController()
   const abort = (): void => limit.abort()
   const timer = setTimeout(abort, dialMs)

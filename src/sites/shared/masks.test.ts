@@ -35,7 +35,7 @@ describe('masked sums', () => {
   ])('give the total of terms (%#)', async (Type, most, step, share) => {
     const masks = await maskings()
     const values = fc.array(fc.double({ min: -most, max: most, noNaN: true }), { minLength: 3, maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(values, (given) => {
         const terms = given.map((value) => Type.of(value, -value))
         const [total = 0, opposite = 0] = totalOf(

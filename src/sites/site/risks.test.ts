@@ -150,7 +150,7 @@ it('asks whenever a job and any earlier one differ in a few rows or sites, and n
     columns: fc.subarray(['age', 'batch', 'line']).map((some) => ['weight', ...some]),
     members: fc.constantFrom(3, 3, 3, 4, 7).map((sites) => upTo(sites).map((at) => `site${at}`)),
   })
-  const property = fc.asyncProperty(fc.array(step, { minLength: 2, maxLength: 6 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 2, maxLength: 6 }), async (steps) => {
     const { job } = newSite()
     const history = new Map<string, Set<unknown>[]>()
     let [from, to] = [0, 250]

@@ -44,7 +44,6 @@ export const arPfp = defineRoleSystem({
   mayLose: true,
   // Otherwise each worker has one split, so the master has nothing to assign while it runs its own.
   hasCompanion: (options) => options.backups,
-  worksInKernels: true,
   options: {
     ...miningOptions,
     groups: option.integer({ default: 0, min: 0, max: 4096, doc: 'Q, number of groups of items; 0: one per worker' }),

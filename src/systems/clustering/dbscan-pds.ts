@@ -51,7 +51,6 @@ export const dbscanPds = defineRoleSystem({
   rows: 'all',
   replicated: true,
   takesWeights: true,
-  worksInKernels: true,
   options: {
     eps: option.number({ default: 0.5, min: 0, doc: 'largest distance between neighbours' }),
     minSamples: option.integer({ default: 5, min: 1, doc: 'number of neighbours that makes a core row, including the row itself' }),

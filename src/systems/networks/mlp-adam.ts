@@ -67,7 +67,6 @@ export const mlpAdam = defineRoleSystem({
   deviations: [],
   tuning: 'Scale the columns first. More workers help only with wide layers and large batches.',
   replicated: true,
-  worksInKernels: true,
   takesWeights: true,
   takesSparse: true,
   rowsOf: rowsFor,

@@ -38,7 +38,6 @@ export const als = defineRoleSystem({
     'If the model overfits, raise `decay` or lower `factors`. The time grows with ratings × factors², or with ratings × factors for implicit feedback.',
   rows: 'splits',
   replicated: true,
-  worksInKernels: true,
   options: {
     factors: option.integer({ default: 10, min: 1, max: 1024, doc: 'f, number of factors per user and item' }),
     decay: option.number({ default: 0.1, min: 0, doc: 'λ, L2 penalty; for explicit ratings, it applies once per rating' }),
@@ -74,7 +73,7 @@ export const als = defineRoleSystem({
         items: { shape: [items, n], values: V },
         mean: { shape: [1], values: Float64Array.of(mean) },
       })
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         alternation.regress('users', ofUsers.own)
         yield* gatherUsers()
         const squares = alternation.regress('items', ofItems.own)

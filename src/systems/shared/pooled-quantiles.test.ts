@@ -14,9 +14,9 @@ function rangesOf(parts: readonly (readonly number[])[], leastCount: number, per
   }
 }
 
-it('finds every value and its count, if a single row may be described', () => {
+it('finds every value and its count, if a single row may be described', async () => {
   const part = fc.array(fc.oneof(fc.float({ noDefaultInfinity: true }), fc.constantFrom(0, 1, -1, Number.NaN)), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(part, part, (a, b) => {
       const found = rangesOf([a, b], 1).flatMap(({ value, count }) => Array(count).fill(value + 0))
       const known = [...a, ...b].filter((value) => !Number.isNaN(value)).map((value) => value + 0)

@@ -43,13 +43,12 @@ export const boostAdaboost = defineRoleSystem({
   },
   metric: { name: 'error', better: 'lower' },
   outboxBytes: 0,
-  worksInKernels: true,
   statisticLength: offersLength,
   layOutShared: layOutRounds,
   roles: {
     *site(site) {
       const rounds = yield* openRounds(site)
-      for (let goesOn = site.firstStep < site.maxSteps && rounds.goesOn(); goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps && rounds.goesOn(); goesOn;) {
         const error = yield* rounds.next()
         site.endIf(!rounds.goesOn())
         goesOn = yield* site.step(error, rounds.state)

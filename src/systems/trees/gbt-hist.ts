@@ -113,7 +113,6 @@ export const gbtHist = defineRoleSystem({
   },
   metric: { name: 'loss', better: 'lower' },
   outboxBytes: 0,
-  worksInKernels: true,
   statisticLength: () => 1,
   layOut: layOutPairs,
   roles: {
@@ -122,7 +121,7 @@ export const gbtHist = defineRoleSystem({
       const rows = yield* openPairs(site, before?.trees)
       const lossOfPrior = yield* rows.gradients()
       const learned = new GrowingTrees({ ...rows, lossOfPrior }, rows.gains, before)
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         const round = yield* rows.grow()
         const loss = yield* rows.gradients()
         learned.add(round, loss, site.options.drawn < 1)

@@ -23,9 +23,7 @@ function memoryCheck(totalBytes: number, freeBytes: number): Check {
   return problem('memory', detail, 'end other programs, or use fewer workers: the examples need about 1 GiB')
 }
 
-/** Node 20.19 is the oldest that we support. */
 export function nodeCheck(version: string): Check {
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  if (major > 20 || (major === 20 && minor >= 19)) return ok('Node', version)
-  return problem('Node', version, 'install Node 20.19 or newer from https://nodejs.org')
+  if (Number.parseInt(version, 10) >= 26) return ok('Node', version)
+  return problem('Node', version, 'install Node 26 or newer from https://nodejs.org')
 }

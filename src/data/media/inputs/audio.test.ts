@@ -62,9 +62,9 @@ describe('WAV files', () => {
     await expect(partsOf(wav([]))).rejects.toThrow('the recording is empty')
   })
 
-  it('give samples or one line, whatever their header says', () => {
+  it('give samples or one line, whatever their header says', async () => {
     const changes = fc.array(fc.tuple(fc.integer({ min: 12, max: 43 }), fc.nat(255)), { maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(changes, fc.nat(2000), (bytes, length) => {
         const damaged = Uint8Array.from(file.subarray(0, length))
         for (const [at, value] of bytes) damaged[at] = value

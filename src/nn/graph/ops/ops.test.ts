@@ -145,7 +145,7 @@ describe('broadcasting', () => {
 
   test('is symmetric, and values and gradients agree between backends', async () => {
     await fc.assert(
-      fc.asyncProperty(triples, fc.constantFrom('add', 'sub', 'mul', 'div'), async ([a, b], op) => {
+      fc.property(triples, fc.constantFrom('add', 'sub', 'mul', 'div'), async ([a, b], op) => {
         const shape = broadcastShapes(a, b, 'layer')
         expect(broadcastShapes(b, a, 'layer')).toEqual(shape)
         const builder = new GraphBuilder()

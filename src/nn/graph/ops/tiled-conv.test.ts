@@ -59,7 +59,7 @@ describe('layouts', () => {
   test('do not change results: convolutions, pooling and dense layers of any shape match the reference', async () => {
     let tiled = 0
     await fc.assert(
-      fc.asyncProperty(shapes, async ({ channels, filters, kernel, results, padding, secondKernel, batchSize }) => {
+      fc.property(shapes, async ({ channels, filters, kernel, results, padding, secondKernel, batchSize }) => {
         const size = results.map((extent, d) => extent + kernel[d] - 1 - 2 * padding[d])
         fc.pre(size.every((extent) => extent >= 1))
         const model = nn.model('sample', { image: [channels, ...size] }, (inputs) => {

@@ -14,9 +14,9 @@ function chain(sizes: readonly number[], reach: readonly number[]): { slots: Slo
   return { slots, steps }
 }
 
-test('slots that are live at the same time never overlap, and all are within the block', () => {
+test('slots that are live at the same time never overlap, and all are within the block', async () => {
   const extents = fc.array(fc.integer({ min: 1, max: 500 }), { minLength: 1, maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(extents, fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 30, maxLength: 30 }), (sizes, reach) => {
       const { slots, steps } = chain(sizes, reach)
       const plan = planMemory(steps)

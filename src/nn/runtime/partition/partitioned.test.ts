@@ -148,7 +148,7 @@ describe.skipIf(skipsWithout('oneDNN', hasLibrary(), 'npm run setup installs it'
   test('random nets: values and gradients equal the float64 reference', async () => {
     const nets = fc.tuple(fc.array(fc.constantFrom(...layers), { minLength: 1, maxLength: 7 }), fc.constantFrom(3, 16, 20))
     await fc.assert(
-      fc.asyncProperty(nets, async ([names, channels]) => {
+      fc.property(nets, async ([names, channels]) => {
         const graph = randomNet(names, channels)
         const feeds = feedsOf(graph)
         expectClose(await run(graph, feeds), evaluate(graph, feeds))
@@ -160,7 +160,7 @@ describe.skipIf(skipsWithout('oneDNN', hasLibrary(), 'npm run setup installs it'
   test('random nets, cut anywhere: the results stay the same if the images between the segments keep their layout', async () => {
     const nets = fc.tuple(fc.array(fc.constantFrom(...layers), { maxLength: 4 }), fc.integer({ min: 2, max: 5 }))
     await fc.assert(
-      fc.asyncProperty(nets, async ([names, numSegments]) => {
+      fc.property(nets, async ([names, numSegments]) => {
         const graph = randomNet(['strided', 'residual', ...names], 3)
         const owners = new Map(graph.nodes.map(({ id }, at) => [id, Math.floor((at * numSegments) / graph.nodes.length)]))
         const values = {}

@@ -40,11 +40,11 @@ test.each([
   [0, 2, Float64Array],
   [120, 2, Float32Array],
   [120, 1, Float64Array],
-])('groups of rows get the scores of single rows, to the last bit (from %i splits, %i outputs)', (minLength, outputs, Kind) => {
+])('groups of rows get the scores of single rows, to the last bit (from %i splits, %i outputs)', async (minLength, outputs, Kind) => {
   const tree = fc.array(splits, { minLength, maxLength: minLength + 20, size: 'max' }).map((some) => treeOf(some, outputs, Kind))
   const trees = fc.array(tree, { minLength: 1, maxLength: 5 })
   const rows = fc.array(fc.tuple(values, values, values), { minLength: 1, maxLength: 150, size: 'max' })
-  fc.assert(fc.property(trees, rows, expectSameScores), { seed: 1, numRuns: 20 })
+  await fc.assert(fc.property(trees, rows, expectSameScores), { seed: 1, numRuns: 20 })
 })
 
 test('a chain of nodes can give each row of a group its own leaf', () => {

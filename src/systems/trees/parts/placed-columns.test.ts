@@ -6,7 +6,7 @@ import { Segment } from '../../../base/memory/segment.ts'
 import { cutFeature, layOutCutting } from './bins.ts'
 import { groupsOf, partClashing, placeColumns } from './placed-columns.ts'
 
-test('the bin of every feature can be recovered from its column, whether or not the sample contained the clashes', () => {
+test('the bin of every feature can be recovered from its column, whether or not the sample contained the clashes', async () => {
   const d = 6
   const segment = Segment.create(2 ** 20, 'cuts')
   const memory = layOutCutting(60, (...of) => segment.allocate(...of))
@@ -15,7 +15,7 @@ test('the bin of every feature can be recovered from its column, whether or not 
     fc.array(fc.constantFrom(0, 0, 0, 1, 2, Number.NaN), { minLength: d, maxLength: d }),
   )
   let numShared = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { minLength: 4, maxLength: 60 }), fc.nat(), (rows, some) => {
       const x = Float32Array.from(rows.flat())
       const sample = x.subarray(0, d * (1 + (some % rows.length)))

@@ -7,9 +7,9 @@ import { leafOf } from './tree.ts'
 const d = 3
 const point = fc.array(fc.constantFrom(0, 0, -2, -0.1, 0.1, 1, 1 + 2 ** -23, Number.NaN), { minLength: d, maxLength: d })
 
-test('the best stump has the least error of all thresholds, with zeros, negative and missing values', () => {
+test('the best stump has the least error of all thresholds, with zeros, negative and missing values', async () => {
   const row = fc.record({ values: point, label: fc.nat(1), weight: fc.integer({ min: 1, max: 9 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { minLength: 1, maxLength: 12 }), (rows) => {
       const features = Float32Array.from(rows.flatMap(({ values }) => values))
       const [targets, weights] = [Int32Array.from(rows, ({ label }) => label), Float64Array.from(rows, ({ weight }) => weight)]
@@ -43,8 +43,8 @@ test('the best stump has the least error of all thresholds, with zeros, negative
   )
 })
 
-test.each([Float32Array, Float64Array])('only equal rows reach the leaf of a point in a lookup tree: %o', (Kind) => {
-  fc.assert(
+test.each([Float32Array, Float64Array])('only equal rows reach the leaf of a point in a lookup tree: %o', async (Kind) => {
+  await fc.assert(
     fc.property(fc.array(point, { minLength: 1, maxLength: 8 }), fc.array(point, { maxLength: 30 }), (points, others) => {
       const tree = lookupTree(new Kind(points.flat()), d, [0])
       for (const own of points)

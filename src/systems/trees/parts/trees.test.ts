@@ -24,8 +24,8 @@ const trees = fc
     return nodes.tree()
   })
 
-test('decodeTrees restores consecutive encoded trees', () => {
-  fc.assert(
+test('decodeTrees restores consecutive encoded trees', async () => {
+  await fc.assert(
     fc.property(fc.array(trees, { maxLength: 4 }), (some) => {
       const bytes = some.map(encodeTree)
       for (const [i, { length }] of bytes.entries()) expect(length).toBe(12 + 16 * some[i].feature.length + 4 * some[i].leaves.length)
@@ -48,11 +48,11 @@ test('a row goes left up to the threshold, and a missing value goes to the side 
   expect([answer(9, 0.5), answer(9, Number.NaN), answer(3, 1), answer(4, 1), answer(Number.NaN, 1)]).toEqual([10, 10, 20, 30, 30])
 })
 
-test.each([Float32Array, Float64Array])('cuts separate few values, and make equal bins of many (%#)', (Kind) => {
+test.each([Float32Array, Float64Array])('cuts separate few values, and make equal bins of many (%#)', async (Kind) => {
   const segment = Segment.create(2 ** 20, 'cuts')
   const memory = layOutCutting(10_000, (...of) => segment.allocate(...of))
   const value = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.constant(Number.NaN), fc.float({ noNaN: true, noDefaultInfinity: true }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 200 }), fc.integer({ min: 2, max: mostBins }), (values, maxBins) => {
       const table = new Kind(numBins)
       cutFeature(new Kind(values), 0, maxBins, { cuts: table }, memory)

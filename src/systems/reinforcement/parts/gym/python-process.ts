@@ -56,7 +56,7 @@ export class PythonProcess {
     this.#exited = new Promise((resolve) => this.#child.once('exit', resolve).on('error', resolve))
     if (this.#child.pid === undefined) {
       this.#closeFiles()
-      throw new ConfigError(shownText(`${id}: cannot start ${python} (install Python 3.10 or newer, or set TUTTI_PYTHON to its path)`))
+      throw new ConfigError(shownText(`${id}: cannot start ${python} (install Python 3.14 or newer, or set TUTTI_PYTHON to its path)`))
     }
     this.#child.unref()
     ;(this.#child.stdio.at(-1) as Socket).on('error', () => undefined).unref()
@@ -95,7 +95,7 @@ export class PythonProcess {
   /** Blocks until the next answer. @throws {ConfigError | DataError} if the process reports a failure, ends or hangs */
   answer(): object | undefined {
     let text = ''
-    for (let length = 0; length === 0 || this.#received[length - 1] !== newline; ) {
+    for (let length = 0; length === 0 || this.#received[length - 1] !== newline;) {
       length = this.#read()
       if (text === '' && this.#received[0] === newline) return undefined
       text += this.#received.toString('latin1', 0, length)
