@@ -3,18 +3,7 @@ import { DecisionTreeClassifier, GaussianNB, LogisticRegression } from '../../di
 import type { OptionCase, Options } from './option-contract.ts'
 
 export type Input =
-  | 'classes'
-  | 'values'
-  | 'nothing'
-  | 'fewLabels'
-  | 'ratings'
-  | 'baskets'
-  | 'gaps'
-  | 'words'
-  | 'texts'
-  | 'names'
-  | 'wide'
-  | 'shops'
+  'classes' | 'values' | 'nothing' | 'fewLabels' | 'ratings' | 'baskets' | 'gaps' | 'words' | 'texts' | 'names' | 'wide' | 'shops'
 
 export interface Entry {
   readonly input: Input

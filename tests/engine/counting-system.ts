@@ -10,7 +10,7 @@ export default defineRoleSystem({
     *site({ rank, firstStep, maxSteps, resumed, options, step, report, save }) {
       const count = Int32Array.from((resumed?.['count']?.values as Int32Array | undefined) ?? [0])
       const state = () => ({ count: { shape: [1], values: count } })
-      for (let taken = firstStep; taken < maxSteps; ) {
+      for (let taken = firstStep; taken < maxSteps;) {
         const own = ++count[0]!
         taken++
         if (options.together) yield* step(own, state)

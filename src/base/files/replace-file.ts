@@ -142,7 +142,7 @@ export class Replacement {
   /** @throws {StorageError} if the disk is full */
   write(part: Uint8Array): void {
     this.#attempt(() => {
-      for (const piece of piecesOf(part, mostAtOnce)) for (let at = 0; at < piece.length; ) at += writeSync(this.#file as number, piece, at)
+      for (const piece of piecesOf(part, mostAtOnce)) for (let at = 0; at < piece.length;) at += writeSync(this.#file as number, piece, at)
     })
   }
 

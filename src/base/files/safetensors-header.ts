@@ -37,7 +37,7 @@ export function requireIntact(source: ReadableBytes, damaged: Damaged): void {
 export function fileSource(path: string, damaged: Damaged): ByteSource {
   const file = openSync(path, 'r')
   const copy = (at: number, into: Uint8Array): void => {
-    for (let done = 0; done < into.length; ) {
+    for (let done = 0; done < into.length;) {
       const got = readSync(file, into, done, Math.min(into.length - done, mostAtOnce), at + done)
       if (got === 0) throw damaged('it became shorter while it was read')
       done += got

@@ -74,7 +74,7 @@ function factsOf(
     const sparse = sparseOf(block as Dataset['features'])
     const { values } = sparse ?? block
     if (sparse) for (let at = 0; at < values.length; at++) add(sparse.columns[at]!, values[at]!, 1)
-    else for (let at = 0; at < values.length; ) for (let column = 0; column < width; column++) add(column, values[at++]!, 1)
+    else for (let at = 0; at < values.length;) for (let column = 0; column < width; column++) add(column, values[at++]!, 1)
   }
   return columns.map(({ words }, at) => {
     // Sparse rows do not store their zeros.

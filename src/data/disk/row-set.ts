@@ -96,7 +96,7 @@ export class RowSet {
       const [bytes, last] = [bytesOf(into), numberAt(end - 1)]
       const rowBytes = bytes.length / (end - start)
       if (rowBytes === 0 || rowBytes > shortRowBytes) return copyLazy(all, this.numbers(start, end), into)
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         const first = numberAt(start + done / rowBytes)
         const count = Math.min(last + 1 - first, all.blockRows, Math.floor(blockBytes / rowBytes))
         const kept = this.#among(bytesOf(all.read(first, first + count).values), first, count)

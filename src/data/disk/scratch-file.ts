@@ -67,7 +67,7 @@ export class ScratchFile {
   /** @param position - In bytes (default: the end of the file) @throws {MemoryError} if the disk is full */
   write(values: ArrayBufferView, position = this.#sizeBytes): void {
     try {
-      for (let done = 0; done < values.byteLength; ) done += writeSync(this.ref.fd, nextBytes(values, done), 0, undefined, position + done)
+      for (let done = 0; done < values.byteLength;) done += writeSync(this.ref.fd, nextBytes(values, done), 0, undefined, position + done)
     } catch (error) {
       throw writeFault(error)
     }
@@ -118,7 +118,7 @@ export function openScratch({ name, pid, fd }: ScratchRef, flags: 'r' | 'r+'): n
 
 /** {@link ScratchFile.read} for any thread of the process that has opened the file. */
 export function readScratch({ fd }: ScratchRef, into: ArrayBufferView, position: number): void {
-  for (let done = 0; done < into.byteLength; ) {
+  for (let done = 0; done < into.byteLength;) {
     const bytes = nextBytes(into, done)
     const count = readSync(fd, bytes, 0, bytes.length, position + done)
     if (count === 0) throw new RangeError(`a scratch file ends before byte ${position + into.byteLength}`)

@@ -82,7 +82,7 @@ function streamed(mostBytes: number, open: () => AsyncGenerator<Uint8Array>): Co
         await close()
         ;[pieces, piece, pieceStart] = [open(), new Uint8Array(0), 0]
       }
-      for (let filled = 0; ; ) {
+      for (let filled = 0; ;) {
         const some = piece.subarray(byte + filled - pieceStart, byte + into.length - pieceStart)
         into.set(some, filled)
         filled += some.length

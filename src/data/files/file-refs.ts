@@ -30,8 +30,7 @@ export interface ObjectRef extends SizedPath {
 }
 
 type FileQuestion =
-  | { readonly about: 'file bytes'; readonly ref: DiskRef; readonly start: number; readonly end: number }
-  | { readonly about: 's3 variables' }
+  { readonly about: 'file bytes'; readonly ref: DiskRef; readonly start: number; readonly end: number } | { readonly about: 's3 variables' }
 
 type FileAnswer = { readonly value: unknown } | { readonly error: ReturnType<typeof errorToJSON> }
 

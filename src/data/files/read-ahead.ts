@@ -97,6 +97,6 @@ function withoutGaps(ranges: readonly ByteRange[]): ByteRange[] {
 
 function keep(piece: Piece): Piece {
   pieces.push(piece)
-  for (let kept = bytesIn(pieces); kept > mostKept.bytes || pieces.length > mostKept.pieces; ) kept -= pieces.shift()!.bytes.length
+  for (let kept = bytesIn(pieces); kept > mostKept.bytes || pieces.length > mostKept.pieces;) kept -= pieces.shift()!.bytes.length
   return piece
 }

@@ -53,7 +53,7 @@ export async function receiveFile(
   const { isFixed, retries = usualPatience.retries, retryDelayMs = usualPatience.retryDelayMs, signal } = options
   let last: FilePiece | undefined
   let mostBytes = bytesIn(path)
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const from = isFixed || last?.version !== undefined ? bytesIn(path) : 0
     const piece = await ask(from, last?.version)
     const isSame = isFixed || (piece.version === last?.version && piece.total === (last?.total ?? piece.total))

@@ -40,7 +40,7 @@ export class AsciiTokens {
     const bytes = text.length > room.length ? Buffer.alloc(text.length) : room
     const length = bytes.write(text, 0, 'latin1')
     const numbers: number[] = []
-    for (let end = 0; end < length; ) {
+    for (let end = 0; end < length;) {
       const start = end++
       const kind = kinds[bytes[start]]
       if (kind === isSkipped) continue

@@ -39,7 +39,7 @@ export class Metadata {
   }
 
   checkStream(): void {
-    for (let at = 0; at + 8 <= this.#view.byteLength; ) at = this.#checkMessage(at)
+    for (let at = 0; at + 8 <= this.#view.byteLength;) at = this.#checkMessage(at)
   }
 
   /** Returns the offset of the next message. */

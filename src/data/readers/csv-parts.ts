@@ -43,7 +43,7 @@ export class TextFile implements AsyncDisposable {
   /** Extends `head` until it has enough bytes or lines. */
   async takeHead(bytes = headBytes, mostLines = headLines): Promise<this> {
     const taken = [this.head]
-    for (let lines = 0, { length } = this.head; length < bytes && lines < mostLines; ) {
+    for (let lines = 0, { length } = this.head; length < bytes && lines < mostLines;) {
       const { value, done } = await this.pieces.next()
       this.isWhole = done === true
       if (done) break

@@ -159,7 +159,7 @@ async function* recordsOf(
   let { doneBytes } = stream
   const nextPiece = () => pieces.next().catch((error: unknown) => ({ done: true as const, value: undefined, error }))
   let staged: Awaited<ReturnType<typeof nextPiece>> | undefined
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     if (fault) throw fault
     if (parser.isAhead && !isWhole && !staged) {
       staged = await nextPiece()

@@ -134,7 +134,7 @@ async function readIdxTensor(
     let pending: Uint8Array = new Uint8Array(0)
     let position = 0
     const fill = async (into: Uint8Array, what: string, wantedBytes = into.length): Promise<void> => {
-      for (let filled = 0; filled < into.length; ) {
+      for (let filled = 0; filled < into.length;) {
         if (pending.length === 0) {
           const next = await iterator.next()
           if (next.done) throw fault(position, `the file ends inside ${what}`, `${wantedBytes - filled} more bytes`, 'the end of the file')

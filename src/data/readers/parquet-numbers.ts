@@ -101,7 +101,7 @@ export class ParquetNumbers {
 
   /** Writes the next `count` values to the cells from `at` on. @throws {Error} if the column is damaged */
   async read(cells: Float64Array, at: number, count: number): Promise<void> {
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       while (this.#left === 0) await this.#nextPage()
       requirePage(this.#left > 0)
       const part = Math.min(count - done, this.#left, this.#unwanted || count)

@@ -54,7 +54,7 @@ function checkChunk(bytes: Uint8Array, chunk: ColumnMetaData, path: SchemaTree[]
   const widths = [getMaxRepetitionLevel(path), getMaxDefinitionLevel(path)].map((level) => 32 - Math.clz32(level))
   const waiting = new Map<number, Check>()
   const reader = readerOf(bytes)
-  for (let left = Number(chunk.num_values); reader.offset < bytes.length - 1; ) {
+  for (let left = Number(chunk.num_values); reader.offset < bytes.length - 1;) {
     const header = parquetHeader(reader)
     const { type, compressed_page_size: size, data_page_header: first, data_page_header_v2: second } = header
     const count = (type === 'DATA_PAGE' ? first : type === 'DATA_PAGE_V2' ? second : header.dictionary_page_header)?.num_values ?? -1
@@ -106,7 +106,7 @@ function checkValues(values: Uint8Array, encoding: string, { type }: ColumnMetaD
 /** Walks over runs of repeated or bit-packed values of `width` bits, without decoding them. */
 function checkRuns(bytes: Uint8Array, width: number, count: number): void {
   const reader = readerOf(bytes)
-  for (let seen = 0; seen < count && reader.offset < bytes.length; ) {
+  for (let seen = 0; seen < count && reader.offset < bytes.length;) {
     const head = readVarInt(reader)
     const [isPacked, length] = [(head & 1) === 1, head >>> 1]
     seen += isPacked ? 8 * length : length

@@ -54,10 +54,7 @@ interface EntryOf<R extends string, O> extends EntryBase {
 
 /** A real dataset in one file format: its location, its checksums and its reader options. */
 export type FileEntry =
-  | EntryOf<'idx', IdxOptions>
-  | EntryOf<'cifar', CifarOptions>
-  | EntryOf<'csv', CsvOptions>
-  | EntryOf<'libsvm', LibsvmOptions>
+  EntryOf<'idx', IdxOptions> | EntryOf<'cifar', CifarOptions> | EntryOf<'csv', CsvOptions> | EntryOf<'libsvm', LibsvmOptions>
 
 /** A real dataset that has its own reading code in `corpora/`. */
 export interface CorpusEntry extends EntryBase {

@@ -22,8 +22,7 @@ export interface RegistryRow {
 
 /** A dataset that is read from files, with its entry, or a generated dataset. */
 export type Registered =
-  | (RegistryRow & { readonly kind: 'files'; readonly entry: RegistryEntry })
-  | (RegistryRow & { readonly kind: 'generated' })
+  (RegistryRow & { readonly kind: 'files'; readonly entry: RegistryEntry }) | (RegistryRow & { readonly kind: 'generated' })
 
 /** Number of training rows of the generators for the predefined sizes S and M. */
 const generatorSizes: Partial<Record<GeneratorId, { S: number; M: number }>> = {

@@ -111,7 +111,7 @@ export class S3Place implements Disposable {
   async range({ key, etag }: StoredObject, start: number, end: number): Promise<Uint8Array> {
     const bytes = new Uint8Array(end - start)
     return await this.#try('GetObject', async () => {
-      for (let [done, failures] = [0, 0]; ; ) {
+      for (let [done, failures] = [0, 0]; ;) {
         const request = { ...this.#at(key), IfMatch: etag, Range: `bytes=${start + done}-${end - 1}` }
         const { Body, ETag, ContentRange } = await this.#client.getObject(request, this.#sending)
         const count = await fillFrom(Body as Readable, bytes.subarray(done))

@@ -68,7 +68,7 @@ export function selectedRows({ dtype, shape }: TensorType, selection: Selection,
       : dense.read(start, end)
   }
   const copyFew = (numbers: Int32Array, into: NumericArray): void => {
-    for (let done = 0; done < numbers.length; ) {
+    for (let done = 0; done < numbers.length;) {
       const { start, end, rows } = openAt(numbers[done])
       const own = numbers.subarray(done, numbers.findLastIndex((row) => row < end) + 1).map((row) => row - start)
       rows.copyFew!(own, into.subarray(done * width, (done + own.length) * width))

@@ -35,7 +35,7 @@ export class BlockFile {
   write(block: number, from: F32): void {
     const bytes = bytesOf(from)
     const first = block * bytes.length
-    for (let at = 0; at < bytes.length; )
+    for (let at = 0; at < bytes.length;)
       at += this.#attempt(() => writeSync(this.#file as number, bytes, at, bytes.length - at, first + at))
   }
 

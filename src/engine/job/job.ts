@@ -157,8 +157,7 @@ export type WeightPlaces = Readonly<Record<string, WeightPlace>>
 
 /** The file from which workers load code: a file of this package below `systems/`, or a file of the user. */
 export type CodeReference =
-  | { readonly id: string; readonly file: string }
-  | { readonly path: string; readonly sha256: string; readonly export: string }
+  { readonly id: string; readonly file: string } | { readonly path: string; readonly sha256: string; readonly export: string }
 
 /** The job of a system with roles. */
 export interface RoleJob extends Omit<JobBase, 'program'> {

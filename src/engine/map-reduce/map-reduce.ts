@@ -60,7 +60,7 @@ export function* mapReduce<R>(
   }
   if (site.rank !== 0) {
     const runNext = taskRunner(site, jobs)
-    for (let continues = true; continues; ) continues = yield* runNext()
+    for (let continues = true; continues;) continues = yield* runNext()
     return undefined
   }
   const result = yield* lead(new MapReduceMaster(site, jobs, options.masterWorks))

@@ -25,7 +25,7 @@ export function* sendRelayed(site: Site, tree: ReadonlyMap<number, Branch>, byte
   const { send, receive } = messages.on(site)
   const [root] = tree.keys()
   yield* send(root!, 'copy', { bytes })
-  for (const missing = new Set(tree.keys()); missing.size > 0; ) {
+  for (const missing = new Set(tree.keys()); missing.size > 0;) {
     const { kind, from } = yield* receive(['received', 'orphaned', 'lost'])
     if (kind === 'orphaned') yield* send(from, 'copy', { bytes })
     else missing.delete(from)

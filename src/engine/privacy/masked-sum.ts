@@ -74,7 +74,7 @@ export function* collectMaskedSum(
       yield* send(to, 'requests', { bytes: byClient.encode(its) })
     }
     const replies = repliesOf(own, requests)
-    for (const missing = new Set(others); ; ) {
+    for (const missing = new Set(others); ;) {
       // A lost worker may have replied before. That reply must not be left for the next stage.
       const message = [...missing].some((rank) => !site.lost.has(rank)) ? yield* receive(['replies', 'lost']) : yield* poll('replies')
       if (message === undefined) return replies

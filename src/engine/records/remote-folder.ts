@@ -157,7 +157,7 @@ function requireUsable(address: string, all: readonly string[], mayExist: boolea
 
 /** A stream of `node:fs` would close the file when its upload fails. */
 function* piecesOf(fd: number, sizeBytes: number): Generator<Buffer> {
-  for (let position = 0; position < sizeBytes; ) {
+  for (let position = 0; position < sizeBytes;) {
     const piece = Buffer.allocUnsafe(Math.min(2 ** 18, sizeBytes - position))
     const bytes = readSync(fd, piece, 0, piece.length, position)
     if (bytes === 0) return

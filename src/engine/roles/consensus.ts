@@ -62,7 +62,7 @@ export class Consensus {
 
   /** Averages until no two workers differ by more than `epsilon` times the largest value. @returns the number of rounds */
   *average(values: F64, epsilon: number): Task<number> {
-    for (let rounds = 0; ; ) {
+    for (let rounds = 0; ;) {
       for (let n = 0; n < this.#diameter; n++, rounds++) {
         const before = values.slice()
         yield* this.#exchange(values, (theirs, of) => {

@@ -91,7 +91,7 @@ function pathOf(dir: string, step: number): string {
 /** The complete notes of a file. */
 function notesIn(file: Buffer): Note[] {
   const notes: Note[] = []
-  for (let at = 0; at + headBytes <= file.length; ) {
+  for (let at = 0; at + headBytes <= file.length;) {
     const end = at + headBytes + file.readUInt32LE(at)
     if (end > file.length) break
     // `Buffer.slice` does not copy, so this creates a plain array.

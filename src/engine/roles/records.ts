@@ -185,7 +185,7 @@ function decode(name: string, fields: Fields, bytes: Uint8Array, cursor?: { at: 
     place.at += own.length === length ? length : refuse()
     if (typeof type !== 'string') {
       const list: AnyRecord[] = []
-      for (const inner = { at: 0 }; inner.at < length; ) list.push(decode(name, type[0], own, inner))
+      for (const inner = { at: 0 }; inner.at < length;) list.push(decode(name, type[0], own, inner))
       record[field] = list
     } else record[field] = type === 'text' ? decoder.decode(own) : (viewAs(arrays[type], own) ?? refuse())
   }

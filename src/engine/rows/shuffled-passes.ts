@@ -84,7 +84,7 @@ export class ShuffledPasses {
     // The incomplete block comes last. Every epoch starts its blocks at another row, so that this block has other rows each time.
     const turn = word(this.#seed, turnStream, 0, this.#epoch) % rows
     const last = this.endOf(first)
-    for (let position = first; position < last; ) {
+    for (let position = first; position < last;) {
       const block = Math.floor(position / size)
       const row = ((this.#blocks[block] ?? block) * size + (position % size) + turn) % rows
       const count = Math.min(size - (position % size), last - position, rows - row)

@@ -50,7 +50,7 @@ export class WeightFiles implements Disposable {
   /** Writes elements of a parameter from `first` on. Call {@link flush} after the last ones. */
   write({ file, at }: WeightPlace, first: number, values: Float32Array): void {
     const [fd, bytes, position] = [this.#descriptorOf(file), bytesOf(values), at + 4 * first]
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const chunk = bytes.subarray(done, done + chunkBytes)
       done += fd === undefined ? this.#queue(file, position + done, chunk) : writeSync(fd, chunk, 0, chunk.length, position + done)
     }

@@ -208,7 +208,7 @@ export class GaussianMixture extends Estimator<GaussianMixtureOptions, FittedMix
     const [values, labels] = [new Float64Array(rows * d), new Int32Array(rows)]
     for (let row = 0, first = 0; row < rows; row++, first += d) {
       let c = 0
-      for (let left = random.uniform() - weights[0]; left > 0 && c < weights.length - 1; ) left -= weights[++c]
+      for (let left = random.uniform() - weights[0]; left > 0 && c < weights.length - 1;) left -= weights[++c]
       labels[row] = c
       // The row solves factor·(x − mean) = z, for standard normal z.
       for (let i = 0; i < d; i++) {

@@ -103,7 +103,7 @@ function countPixels(truth: Int32Array, { classes, runs }: Mask): PixelCounts {
   const [right, predicted, actual] = [0, 1, 2].map(() => classes.map(() => 0))
   for (let run = 0, at = 0; run < runs.length; run += 2) {
     const found = runs[run]
-    for (const end = at + runs[run + 1]; at < end; ) {
+    for (const end = at + runs[run + 1]; at < end;) {
       const own = truth[at]
       const pixels = runEnd(truth, at, end) - at
       at += pixels

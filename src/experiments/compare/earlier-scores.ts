@@ -20,7 +20,7 @@ export async function earlierScores(
   // A shorter run would also have to collect its model.
   const endSeconds = Math.max(0, trainSeconds - steps.at(-1)!.time)
   const points = []
-  for (let [missed, reached] = [0, steps.length]; reached - missed > Math.max(1, precision * reached); ) {
+  for (let [missed, reached] = [0, steps.length]; reached - missed > Math.max(1, precision * reached);) {
     const middle = (missed + reached) >> 1
     const { time, epoch, step } = steps[middle - 1]!
     const metric = await scoreAfter(step)

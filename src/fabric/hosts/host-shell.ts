@@ -83,7 +83,7 @@ export class HostShell {
 
   /** The next value that a script reports. Other lines are skipped, such as the greeting of the host. @throws {ShellError} */
   async next(timeoutMs = answerMs): Promise<[name: string, value: string]> {
-    for (const end = performance.now() + timeoutMs; ; ) {
+    for (const end = performance.now() + timeoutMs; ;) {
       const ended = this.#ended.then(() => ({ done: true, value: '' }))
       const line = await within(Math.max(1, end - performance.now()), Promise.race([this.#lines.next(), ended]))
       if (line === undefined) throw new ShellError(`no answer within ${timeoutMs / 1000} s`)

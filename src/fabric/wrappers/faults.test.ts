@@ -12,7 +12,7 @@ it('delays a slow rank for its computation before the result leaves', () => {
   const plan = new FaultPlan([{ rank: 0, kind: 'slow', afterOperations: 0, factor: 11 }], actions)
   function* task() {
     yield plan.through(() => completed('task'))
-    for (const from = cpuSeconds(); cpuSeconds() - from < 0.001; );
+    for (const from = cpuSeconds(); cpuSeconds() - from < 0.001;);
     yield plan.through(() => {
       delayAtSend = delay
       return completed('result')

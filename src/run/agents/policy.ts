@@ -118,7 +118,7 @@ export class Policy<Action = number> implements AsyncDisposable {
     await using predictor = await this.model.predictor({ batchSize: play.rows })
     const returns: number[] = []
     while (returns.length < episodes) {
-      for (play.begin(random); !play.isOver; ) await step(play, predictor, options)
+      for (play.begin(random); !play.isOver;) await step(play, predictor, options)
       returns.push(...play.returns.subarray(0, episodes - returns.length))
     }
     return summariseReturns(returns)

@@ -35,9 +35,7 @@ export interface Results {
 
 /** Results and answers come in the order of their items and questions. */
 export type FromWorker =
-  | Results
-  | { readonly type: 'question'; readonly question: unknown }
-  | { readonly type: 'warning'; readonly text: string }
+  Results | { readonly type: 'question'; readonly question: unknown } | { readonly type: 'warning'; readonly text: string }
 
 /** `start` replaces all missing workers. */
 export type ToSupervisor = 'start' | 'stop'

@@ -123,7 +123,7 @@ export const fcmDist = defineRoleSystem({
         ...(isAuto && { xieBeni: { shape: [candidates.length], values: Float64Array.from(candidates, ({ index }) => index) } }),
       })
       let moving = isAuto ? candidates.filter(({ moved }) => moved > tol) : candidates
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         let length = 0
         const parts = moving.map((candidate) => {
           const part = assign(candidate, length)

@@ -92,7 +92,7 @@ export const gmmEm = defineRoleSystem({
       const state = (): State => ({ ...stateOfMixture(mixture), bound: { shape: [2], values: bound } })
       const expect = (count: number): void => scoreMixture(memory, count, isDiagonal(type), negligible)
       factorMixture(mixture, memory)
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         yield* sumRows(site, sums, expect)
         const logLikelihood = sums.statistic[0] / sums.maximise(mixture, regCovar)
         factorMixture(mixture, memory)

@@ -147,7 +147,7 @@ function followChain(links: Links, { rows, distances }: Merges): void {
   const found = { cluster: 0, distance: 0 }
   const isGone = new Uint8Array(distances.length + 1)
   const chain: number[] = []
-  for (let merge = 0, first = 0; merge < distances.length; ) {
+  for (let merge = 0, first = 0; merge < distances.length;) {
     while (isGone[first]) first++
     if (chain.length === 0) chain.push(first)
     const last = chain[chain.length - 1]

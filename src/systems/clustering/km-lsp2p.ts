@@ -78,7 +78,7 @@ export const kmLsp2p = defineRoleSystem({
         history.push(merged.slice())
         yield* answerWaiting()
         for (const to of neighbours) yield* send(to, 'poll', { l })
-        for (let missing = neighbours.length; missing > 0; ) {
+        for (let missing = neighbours.length; missing > 0;) {
           const message = yield* receive(['poll', 'answer'])
           if (message.kind === 'poll') yield* answer(message.from, message.l)
           else {
@@ -98,7 +98,7 @@ export const kmLsp2p = defineRoleSystem({
       hasFinished = true
       yield* answerWaiting()
       yield* send(0, 'finished')
-      for (let running = site.worldSize; ; ) {
+      for (let running = site.worldSize; ;) {
         const message = yield* receive(['poll', 'finished', 'end'])
         if (message.kind === 'poll') yield* answer(message.from, message.l)
         else if (message.kind === 'end') return means.result()

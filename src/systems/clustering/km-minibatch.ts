@@ -78,7 +78,7 @@ export const kmMinibatch = defineRoleSystem({
       }
       const ahead = data.window && batchesAhead(data.window, memory.ahead, () => drawNext().slice())
       const drawnRows = ahead ? { features: memory.ahead, scale: data.scale } : data
-      for (let goesOn = step < site.maxSteps; goesOn; ) {
+      for (let goesOn = step < site.maxSteps; goesOn;) {
         batches.begin()
         statistic[k * (d + 1)] = batches.add(drawnRows, ahead ? ahead.next().value : drawNext())
         yield* site.sumStatistic(ownAllReduce(site.reproducible))

@@ -90,7 +90,7 @@ export function clusterOver(links: Links, site: Site<LloydMemory, Options>): Tas
 function* clusterWith(sum: (values: F64) => Task, site: Site<LloydMemory, Options>): Task<Outcome> {
   const means = new SecretMeans(site, sum)
   yield* means.start()
-  for (let goesOn = site.firstStep < site.maxSteps; goesOn && !means.hasConverged; ) {
+  for (let goesOn = site.firstStep < site.maxSteps; goesOn && !means.hasConverged;) {
     const inertia = yield* means.move()
     goesOn = yield* site.step(inertia, () => means.saved)
   }

@@ -83,7 +83,7 @@ export const kmUsp2p = defineRoleSystem({
       function* sample(): Task<Map<number, number>> {
         const ends = new Map([[0, 0]])
         for (let n = 0; n < options.sample; n++) yield* walk(length)
-        for (let missing = options.sample; missing > 0; ) {
+        for (let missing = options.sample; missing > 0;) {
           const message = yield* receive(['walk', 'here'])
           if (message.kind === 'walk') yield* walk(message.left)
           else {

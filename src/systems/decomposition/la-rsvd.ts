@@ -39,7 +39,7 @@ export const laRsvd = defineRoleSystem({
     *site(site) {
       const subspace = yield* openSubspace(site)
       let state = site.resumed ?? {}
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         const found = yield* subspace.turn()
         state = { ...stateOfComponents(found), 'power:basis': subspace.basis }
         goesOn = yield* site.step(keptShare(found), state)

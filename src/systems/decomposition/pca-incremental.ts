@@ -50,7 +50,7 @@ export const pcaIncremental = defineRoleSystem({
       const ownPlace = (row: number): number => Math.min(range.end, Math.max(range.start, row - (site.data.firstRow ?? 0)))
       let state = site.resumed ?? site.input.before ?? {}
       let before = 'totals' in state ? componentsFrom(state) : undefined
-      for (let batch = site.firstStep, goesOn = batch < Math.min(site.maxSteps, batches); goesOn; ) {
+      for (let batch = site.firstStep, goesOn = batch < Math.min(site.maxSteps, batches); goesOn;) {
         const [first, last] = [batch * size, batch + 1 === batches ? rows : (batch + 1) * size]
         const own = { start: ownPlace(first), end: ownPlace(last) }
         const owner = site.blocks.findIndex(({ start, end }) => start <= first && last <= end)

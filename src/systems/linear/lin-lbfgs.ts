@@ -52,7 +52,7 @@ export const linLbfgs = defineRoleSystem({
         while (!(yield* search.tryPoint()));
       }
       if (!site.resumed) yield* move()
-      for (let goesOn = site.firstStep < site.maxSteps && search.isSteep(); goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps && search.isSteep(); goesOn;) {
         const before = search.value()
         yield* move()
         site.endIf(!search.isBelow(before) || !search.isSteep())

@@ -104,7 +104,7 @@ export const linNewtonCg = defineRoleSystem({
       })
       const isAtRest = (): boolean => largest(gradient) <= options.tol * start
 
-      for (let goesOn = site.firstStep < site.maxSteps && !isAtRest(); goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps && !isAtRest(); goesOn;) {
         const before = value
         yield* findMove(site, objective, lengths)
         const slope = kernels.dot(gradient, move)

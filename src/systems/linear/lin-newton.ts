@@ -119,7 +119,7 @@ export const linNewton = defineRoleSystem({
       })
 
       const origin = new Float64Array(w.length)
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         const isNarrow = !hasCorners || bend <= leastBend * firstBend
         if (hasConverged() && isNarrow) break
         const before = value

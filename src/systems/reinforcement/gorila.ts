@@ -136,7 +136,7 @@ export const gorila = defineRoleSystem({
       const dropped = Int32Array.from(resumed?.['dropped:']?.values ?? [0, 0])
       const state = (): State => ({ ...learned(network), 'dropped:': { shape: [2], values: dropped } })
       const exam = rank === 0 ? yield* Exam.open(site, yield* environmentOf(site.input), network, state) : undefined
-      for (let steps = site.firstStep; ; ) {
+      for (let steps = site.firstStep; ;) {
         if (exam?.isDue(steps)) {
           yield* shard.gather()
           if (!(yield* exam.goesOn(steps))) break

@@ -81,7 +81,7 @@ function* averageTables(site: Worker): Task<Outcome> {
   table.restore(site.resumed)
   const exam = yield* openTableExam(site, environment, table)
   const learn = learnerOf(site, environment, table, exam)
-  for (let taken = site.firstStep; yield* allGoOn(site, exam, taken); ) {
+  for (let taken = site.firstStep; yield* allGoOn(site, exam, taken);) {
     const steps = roundLength(site, taken, site.options.exchangeEvery)
     learn(taken, steps)
     yield* table.average(site)

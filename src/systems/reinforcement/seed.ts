@@ -217,7 +217,7 @@ function* learnByReplay(site: SeedSite, network: Network, target: Network): Task
   const random = rng(1, site.firstStep)
   const server = new (sourceOf(site))(site, environment, network, exam, servingByValues(site, environment, random))
   learner.copyToTarget()
-  for (let taken = site.firstStep; yield* exam.goesOn(taken); ) {
+  for (let taken = site.firstStep; yield* exam.goesOn(taken);) {
     const recording = yield* server.unroll()
     batch.insert(replay, recording.unroll, recording.memory)
     taken += recording.taken

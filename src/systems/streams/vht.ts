@@ -145,7 +145,7 @@ class Aggregator implements StreamLearner {
     const model = this.#model
     const { tree, statistics } = model
     const attempts = this.#attempts
-    for (let start = 0; start < block.rows; ) {
+    for (let start = 0; start < block.rows;) {
       if (model.needsUpkeep(block, start)) {
         yield* this.#receive(block, start)
         while (attempts.length > 0) yield* this.#decide(block)
@@ -290,7 +290,7 @@ function localStatistics(site: Site, saved: State | undefined): StreamLearner {
   const packed = (of: LeafStatistics) => ({ ...shape, leaves: of.leaves, records: of.pack(of.leaves) })
   return {
     *process(block) {
-      for (let start = 0; ; ) {
+      for (let start = 0; ;) {
         const message = yield* receive(['rows', 'compute', 'drop', 'replay', 'widen', 'end'], parent)
         for (const child of children) yield* send(child.start, message.kind as 'rows', message as never)
         if (message.kind === 'end') return

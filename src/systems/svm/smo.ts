@@ -42,7 +42,7 @@ export const svmSmo = defineRoleSystem({
   roles: {
     *site(site) {
       const machines = new Machines(site, planSvms(site), kernelSpaceOf(site), site.resumed)
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         const { objective, isSolved } = yield* machines.improve()
         site.endIf(isSolved)
         goesOn = yield* site.step(objective, () => machines.saved())

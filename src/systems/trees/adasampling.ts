@@ -97,7 +97,7 @@ export const boostAdasampling = defineRoleSystem({
       const [committee, tally] = [new GrowingCommittee(before), Tally.of(rows, before)]
       const predicted = new Int32Array(rows.labels.length)
       const state = (): State => ({ ...committee.state, ...centre?.state, chosen: { shape: [chosen.length], values: chosen } })
-      for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
         const count = site.worldSize === 1 ? 1 : Math.min(mostTrees, committee.size + 1, site.maxSteps - committee.size)
         const bundle = centre ? centre.next(count) : yield* receive('bundle', parent)
         for (const child of children) yield* send(child.start, 'bundle', bundle)

@@ -59,7 +59,7 @@ export const boostLoDist = defineRoleSystem({
       const h = new Float64Array((range.end - range.start) * K)
       const committee = new GrowingCommittee()
       const before = site.resumed ? [...committeeFrom(site.resumed).groups] : []
-      for (let goesOn = site.firstStep < site.maxSteps; before.length > 0 || goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps; before.length > 0 || goesOn;) {
         const known = before.shift()
         D.ofRows(memory.growth.weights)
         const group = known ?? (yield* site.gather(encodeTree(grow(options.depth)))).flatMap(decodeTrees)

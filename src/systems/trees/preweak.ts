@@ -71,7 +71,7 @@ export const boostPreweak = defineRoleSystem({
       const w = Float64Array.from((resumed?.['weights'].values as Float64Array | undefined) ?? rows.weights)
       const e = new Float64Array(P.length + 1)
       const learned = (): State => ({ ...committee.state, pool: pool.tensor })
-      for (let goesOn = site.firstStep < site.maxSteps && P.length > 0; goesOn; ) {
+      for (let goesOn = site.firstStep < site.maxSteps && P.length > 0; goesOn;) {
         for (let h = 0; h < P.length; h++) e[h] = weightOf(misses[h], w)
         e[P.length] = w.reduce((a, b) => a + b, 0)
         yield* site.sum(e)

@@ -34,7 +34,7 @@ export function cutAtPauses(samples: Float32Array, room: number, rate: number): 
   // The network hears every part equally loud, so it would find words in faint noise.
   const faint = samples.reduce((most, sample) => Math.max(most, Math.abs(sample)), 0) / 100
   const parts: Float32Array[] = []
-  for (let rest = samples; ; ) {
+  for (let rest = samples; ;) {
     const sound = rest.findIndex((sample) => Math.abs(sample) > faint)
     if (sound < 0) return parts
     rest = rest.subarray(Math.max(0, sound - (pause >> 1)))

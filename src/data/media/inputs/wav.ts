@@ -38,7 +38,7 @@ export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
     faultAt({ area: 'audio', path }, 'the recording is damaged', expected, got, 'fetch it again, or remove it')
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let format: Format | undefined
-  for (let start = 20; start <= bytes.length; ) {
+  for (let start = 20; start <= bytes.length;) {
     const [name, size, left] = [textAt(start - 8), view.getUint32(start - 4, true), bytes.length - start]
     if (name === 'fmt ' && size >= 16 && size <= left) format = formatAt(view, start, size)
     if (name === 'data') {

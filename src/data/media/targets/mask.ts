@@ -42,7 +42,7 @@ export async function trueClasses(example: Example, labels: Labels, extent: Exte
 
 /** V8 optimises a function for one line much earlier than a loop over a whole image. */
 function readLine(values: Int32Array, columns: Int32Array, classOf: (value: number) => number, into: Int32Array): void {
-  for (let x = 0; x < columns.length; ) {
+  for (let x = 0; x < columns.length;) {
     const value = values[columns[x]]
     const found = classOf(value)
     do into[x++] = found

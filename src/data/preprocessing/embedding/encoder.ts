@@ -99,7 +99,7 @@ export class Encoder {
     // A batch is padded to its longest text, so texts of similar length go together.
     const missing = [...new Set(texts)].filter((text) => !this.#vectors.has(text)).sort((a, b) => a.length - b.length)
     const { width } = this.facts
-    for (let done = 0; done < missing.length; ) {
+    for (let done = 0; done < missing.length;) {
       const some = nextRequest(missing, done)
       const { values } = this.#encode(some, threads)
       for (const [at, text] of some.entries()) this.#vectors.set(text, unitLength(values.subarray(at * width, (at + 1) * width)))

@@ -14,7 +14,7 @@ function countWithin(sorted: Float64Array, centre: number, radius: number): numb
     else high = middle
   }
   let end = first
-  for (high = sorted.length; end < high; ) {
+  for (high = sorted.length; end < high;) {
     const middle = (end + high) >> 1
     if (sorted[middle] - centre < radius) end = middle + 1
     else high = middle
@@ -115,7 +115,7 @@ function extent(values: Float64Array, start: number, end: number): number {
 
 /** Reorders `keys[first, last]` and `others` alike, so that no key before `middle` is larger and no key after it is smaller. */
 function partitionAt(keys: Float64Array, others: Float64Array, first: number, last: number, middle: number): void {
-  for (let low = first, high = last; low < high; ) {
+  for (let low = first, high = last; low < high;) {
     const pivot = keys[middle]
     let i = low
     let j = high

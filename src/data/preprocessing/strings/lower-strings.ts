@@ -28,7 +28,7 @@ export function lowerStrings(onnx: OnnxBuilder, x: string, column: ColumnInfo, f
   const byHash = Float32Array.from(hashes.flatMap((_, place) => outputs.map(({ weights }) => weights[place])))
   const weights = onnx.stored(byHash, [hashes.length, outputs.length])
   const grams: string[] = []
-  for (let hash = integers(0); grams.length < longest; ) {
+  for (let hash = integers(0); grams.length < longest;) {
     hash = emit('Mod', [emit('Mul', [emit('Add', [hash, ids]), integers(hashFactor)]), integers(numHashes)])
     grams.push(emit('Where', [emit('Equal', [ids, integers(tokenIds.padding)]), integers(-1), hash]))
     // Move the tokens to the left, so that each n-gram gets its next one.

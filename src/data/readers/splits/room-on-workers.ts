@@ -22,7 +22,7 @@ export const scratchDisk: ItemTask<undefined, number, [disk: string, freeBytes: 
 export async function requireRoomOnWorkers(workers: TaskWorkers, askedBytes: number, what: string, signal?: AbortSignal): Promise<void> {
   const disks = new Map<string, number>()
   // The number of workers may be known only after they have started.
-  for (let asked = 0; asked === 0 || asked < workers.count; ) {
+  for (let asked = 0; asked === 0 || asked < workers.count;) {
     const places = Array.from({ length: Math.max(1, workers.count) }, (_, place) => place)
     for await (const [disk, bytes] of workers.run(scratchDisk, undefined, places, { places, signal })) disks.set(disk, bytes)
     asked = places.length

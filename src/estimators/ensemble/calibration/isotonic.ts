@@ -15,7 +15,7 @@ export function fitIsotonic(scores: Float64Array, targets: ArrayLike<number>, we
   for (let row = 0; row < all.length; row++) all[row] = row
   const order = sortByScore(scores, weights ? all.filter((row) => weights[row] > 0) : all)
   const pools: { first: number; last: number; sum: number; weight: number }[] = []
-  for (let at = 0; at < order.length; ) {
+  for (let at = 0; at < order.length;) {
     const score = scores[order[at]]
     const pool = { first: score, last: score, sum: 0, weight: 0 }
     for (; at < order.length && !(scores[order[at]] - score >= resolution); at++) {

@@ -59,7 +59,7 @@ export async function* withSide<Read extends { readonly block: { readonly rows: 
   }
   async function take(rows: number): Promise<SideBlock> {
     const slices: Cells[][] = []
-    for (let left = rows; left > 0; ) {
+    for (let left = rows; left > 0;) {
       if (!(await hasMore())) throw mismatch()
       const count = Math.min(left, end - start)
       slices.push(current.map(({ cells }) => sliceCells(cells, start, start + count)))

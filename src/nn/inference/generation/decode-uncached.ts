@@ -26,7 +26,7 @@ export async function decodeUncached(predictor: Predictor, prompts: readonly Arr
   const { width, padding, batchSize } = decoding
   const [steps, vocabulary] = predictor.shape as [number, number]
   let batch: { readonly row: number; readonly tokens: Int32Array; length: number }[] = []
-  for (let row = 0; row < prompts.length || batch.length > 0; ) {
+  for (let row = 0; row < prompts.length || batch.length > 0;) {
     for (; row < prompts.length && batch.length < batchSize; row++) {
       const tokens = new Int32Array(width).fill(padding)
       tokens.set(prompts[row]!)

@@ -36,7 +36,7 @@ export class RangeFile implements Disposable {
 
   /** Like {@link read}, into an existing buffer. */
   copy(start: number, bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const count = readSync(this.#file, bytes, at, Math.min(bytes.length - at, 2 ** 30), start + at)
       if (count === 0) throw new RangeError('the file ends early')
       at += count

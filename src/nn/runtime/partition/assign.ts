@@ -39,7 +39,7 @@ export function assignSides(graph: Graph, { excluded = new Set(), products = {},
     if (eager || isAnchor(node, shapesOf(node))) onednn.add(node.id)
     else followers.push(node)
   }
-  for (let before = -1; before !== followers.length; ) {
+  for (let before = -1; before !== followers.length;) {
     before = followers.length
     followers = followers.filter((node) => {
       const follows = node.inputs.some((id) => onednn.has(id)) || (consumers.get(node.id) ?? []).some((user) => onednn.has(user.id))

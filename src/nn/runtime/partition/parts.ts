@@ -30,7 +30,7 @@ function order(graph: Graph, sides: ReadonlyMap<string, Side>, after: Assignment
       return node.inputs.every((id) => done.has(id)) && (after.get(node.id) ?? []).every((id) => done.has(id))
     }
     // Fused nodes wait for their host, which breaks the topological order, so this loop repeats until no more nodes are ready.
-    for (let before = -1; before !== nodes.length; ) {
+    for (let before = -1; before !== nodes.length;) {
       before = nodes.length
       waiting = waiting.filter((node) => {
         if (sides.get(node.id) !== side || !isReady(node)) return true

@@ -86,7 +86,7 @@ async function* textOf(file: FileHandle, path: string, start: number, { follow, 
   let isIdle = false
   let isFirst = start === 0
   let isReplaced = false
-  for (let position = start; !signal.aborted; ) {
+  for (let position = start; !signal.aborted;) {
     const read = await readAt(file, position - overlap.length, overlap.length + pieceBytes)
     if (!overlap.equals(read.subarray(0, overlap.length))) return
     let bytes: Uint8Array = read.subarray(overlap.length)

@@ -55,7 +55,7 @@ export function frequentItems(counts: Int32Array, least: number): Level {
 /** The position in a level of the set with the first `length` items of `set`, or −1. */
 export function findSet({ length, items, counts }: Level, set: ArrayLike<number>): number {
   let low = 0
-  for (let high = counts.length; low < high; ) {
+  for (let high = counts.length; low < high;) {
     const middle = (low + high) >>> 1
     let order = 0
     for (let i = 0; i < length && order === 0; i++) order = items[middle * length + i] - set[i]

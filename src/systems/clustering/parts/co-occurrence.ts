@@ -37,7 +37,7 @@ export class CoOccurrence {
     const bits = this.#bits
     let sampled = 0
     let together = 0
-    for (let i = a * this.#wordsPerRow, j = b * this.#wordsPerRow, end = i + this.#wordsPerRow; i < end; ) {
+    for (let i = a * this.#wordsPerRow, j = b * this.#wordsPerRow, end = i + this.#wordsPerRow; i < end;) {
       const both = words[i++] & words[j++]
       let differ = 0
       for (let bit = 0; bit < bits; bit++) differ |= words[i++] ^ words[j++]

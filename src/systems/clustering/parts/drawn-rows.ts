@@ -37,7 +37,7 @@ export function drawing({ data, range, blocks, rank }: DrawingSite): (words: I32
       else first = middle + 1
     }
     let row = first * groupRows
-    for (let sum = (ends[first - 1] ?? 0) + weights[row]; sum <= target && row < own - 1; ) sum += weights[++row]
+    for (let sum = (ends[first - 1] ?? 0) + weights[row]; sum <= target && row < own - 1;) sum += weights[++row]
     return row
   }
   let [places, rows] = [new Int32Array(0), new Int32Array(0)]

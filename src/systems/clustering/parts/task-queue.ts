@@ -151,7 +151,7 @@ function* idle(site: Site): Task<boolean> {
 function* brokerCarrier(site: Site, broker: MessageBroker, answer: Answer): Task<Carrier> {
   const { send, receive } = messages.on(site)
   function* awaitWorkers(): Task {
-    for (const missing = new Set(workersOf(site)); missing.size > 0; ) missing.delete((yield* receive(['ready', 'lost'])).from)
+    for (const missing = new Set(workersOf(site)); missing.size > 0;) missing.delete((yield* receive(['ready', 'lost'])).from)
   }
 
   const name = randomUUID()

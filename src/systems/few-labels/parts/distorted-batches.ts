@@ -108,7 +108,7 @@ export class DistortedBatches {
     this.#backward ??= yield* this.#bindBackward()
     total.fill(0)
     let loss = 0
-    for (let next = 0; next < samples.length; ) {
+    for (let next = 0; next < samples.length;) {
       let count = 0
       for (; next < samples.length && count < batchSize; next++)
         if (samples[next].weight > 0) this.#load(samples[next], count++, step, samples[next].strength)

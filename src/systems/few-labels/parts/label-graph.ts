@@ -124,7 +124,7 @@ function rbfGraph(data: PlacedRows, gamma: number, memory: F64, { start, end, fa
   const inputs = new Map(Object.entries({ w: matrix(weights, n), f: matrix(factor, classes) }))
   return {
     addColumns(sums) {
-      for (let at = 0; at < weights.length; ) for (let column = 0; column < n; column++) sums[column] += weights[at++]
+      for (let at = 0; at < weights.length;) for (let column = 0; column < n; column++) sums[column] += weights[at++]
     },
     multiply: product.bind(inputs, new Map([['y', matrix(into, classes)]])),
     [Symbol.dispose]: () => product.close(),

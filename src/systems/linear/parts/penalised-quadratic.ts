@@ -82,7 +82,7 @@ function moveTogether({ curvature: H, slope: rest, from, l1 }: PenalisedQuadrati
   const last = size - 1
   const isMoving = (j: number): boolean => from[j] + delta[j] !== 0 && H[j * size + j] > 0
   const moving = Array.from({ length: last }, (_, j) => j).filter(isMoving)
-  for (let isBlocked = true; isBlocked && moving.length > 0; ) {
+  for (let isBlocked = true; isBlocked && moving.length > 0;) {
     const count = moving.length
     const downhill = Float64Array.from(moving, (j) => -(rest[j] + l1 * Math.sign(from[j] + delta[j])))
     const own = Float64Array.from({ length: count * count }, (_, at) => H[moving[Math.floor(at / count)] * size + moving[at % count]])

@@ -113,7 +113,7 @@ export function withRoots(nearest: Nearest, power: number): Nearest {
 function meanOf(rows: F32, mean: F64, others: F32, apart: F64): void {
   const d = mean.length
   mean.fill(0)
-  for (let at = 0; at < rows.length; ) for (let j = 0; j < d; j++) mean[j] += (rows[at++] * d) / rows.length
+  for (let at = 0; at < rows.length;) for (let j = 0; j < d; j++) mean[j] += (rows[at++] * d) / rows.length
   for (let i = 0, at = 0; i < apart.length; i++) {
     let squares = 0
     for (let j = 0; j < d; j++) squares += (others[at++] - mean[j]) ** 2

@@ -148,7 +148,7 @@ export class HalfSpaceForest {
     const scaled = this.#scaled
     // The paths of a few trees read only a small part of a wide row.
     const scalesAll = 2 * (this.nodes.length / this.#treeLength) * (height + 1) > width
-    for (let start = 0; start < count; ) {
+    for (let start = 0; start < count;) {
       const rows = Math.min(count - start, batchRows, learns ? windowSize - (this.rows % windowSize) : count)
       const unscaled = scalesAll ? undefined : x.subarray(start * width)
       for (let row = 0, at = 0; scalesAll && row < rows; row++)

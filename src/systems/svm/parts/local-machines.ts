@@ -51,7 +51,7 @@ export function* combineLocalMachines(site: MachineSite, splits: number): Task<S
   const empty = { places: new Int32Array(), coef: new Float64Array(), intercept: 0, objective: 0, unfinished: 0, open: 1 }
   const all = site.resumed ? solutions.fromState(site.resumed) : site.rank > 0 ? [] : svms.map(({ number }) => ({ ...empty, number }))
   const unsolved = () => all.filter((svm) => svm.open)
-  for (let goesOn = site.firstStep < site.maxSteps; goesOn; ) {
+  for (let goesOn = site.firstStep < site.maxSteps; goesOn;) {
     const results = yield* mapReduce(site, [job], (master) => master.run(job, { splits, broadcast: { open: unsolved() } }))
     for (const svm of results?.values() ?? [])
       all[svm.number] = { ...svm, open: Number(svm.objective < (1 + leastGain) * all[svm.number].objective) }

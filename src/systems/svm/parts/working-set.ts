@@ -52,7 +52,7 @@ export function solveWithin(set: WorkingSet, goal: number): number {
   let work = 0
   // float32 values come from `rbf`, for which a joint move costs as much as many pair updates.
   const patience = k instanceof Float64Array ? 10 : 100
-  for (let pairs = patience * n; work < workPerPoint[set.has] * n; ) {
+  for (let pairs = patience * n; work < workPerPoint[set.has] * n;) {
     const moved = exportsOn(k).movePairs(coef.byteOffset, k.byteOffset, k.BYTES_PER_ELEMENT, coef.length, epsilon, goal, pairs)
     work += moved
     if (moved < pairs) break

@@ -96,7 +96,7 @@ export function* binRows(
     })
   }
 
-  for (let groups = groupsOf(site.worldSize > 1 && !owners ? (yield* gatherSets(all.gather, flags)).flat() : flags); ; ) {
+  for (let groups = groupsOf(site.worldSize > 1 && !owners ? (yield* gatherSets(all.gather, flags)).flat() : flags); ;) {
     const columns = placeColumns(
       groups.filter((features) => features.some(isOwn)),
       cuts,

@@ -75,6 +75,6 @@ export function quantileOf({ values, weights }: RankedValues, q: number, isValue
   for (const weight of weights) all += weight
   const wanted = q * all
   let i = 0
-  for (let reached = weights[0]; reached < wanted && i < last; ) reached += weights[++i]
+  for (let reached = weights[0]; reached < wanted && i < last;) reached += weights[++i]
   return values[i]
 }

@@ -133,7 +133,7 @@ export function treesIn({ buffer, byteOffset, byteLength }: Uint8Array): Tree[] 
   const words = new Int32Array(buffer, byteOffset, byteLength / 4)
   const floats = new Float32Array(buffer, byteOffset, byteLength / 4)
   const trees: Tree[] = []
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const [inner, said, held] = words.subarray(at, at + 3) as unknown as [number, number, number]
     const [numLeaves, size] = said < 0 ? [~said, 2] : [said, 1]
     const [outputs, numSets] = [held % setsFrom, Math.floor(held / setsFrom)]

@@ -27,7 +27,7 @@ export function* playRounds(site: Site<unknown, OptionValues<typeof tableOptions
       learn(team, players)
     }
   }
-  for (let taken = firstStep; yield* allGoOn(site, exam, taken); ) {
+  for (let taken = firstStep; yield* allGoOn(site, exam, taken);) {
     const steps = roundLength(site, taken, options.exchangeEvery)
     play(taken, steps)
     site.advance(steps * (options.stepMs / 1000 + players.count * updateSeconds))

@@ -56,7 +56,7 @@ export class Column {
   /** Moves all rows but the one that is being overwritten to the next encoding that fits them. */
   #widen(overwritten: number): void {
     const row = new Float32Array(this.width)
-    for (let fits = false; !fits; ) {
+    for (let fits = false; !fits;) {
       const [last, next] = [encodings[this.#encoding], encodings[++this.#encoding]]
       this.#reserve(this.#capacity * (next.bytes(this.width) - last.bytes(this.width)))
       const store = next.open(this.#capacity, this.width)

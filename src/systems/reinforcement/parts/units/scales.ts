@@ -42,12 +42,12 @@ function scaledBatch(own: EnvironmentBatch, scales: Scales): EnvironmentBatch {
   function observe(): void {
     if (scales.observations === undefined) return
     const { centre, unit } = scales.observations
-    for (let at = 0; at < observations.length; )
+    for (let at = 0; at < observations.length;)
       for (let i = 0; i < unit.length; i++, at++) observations[at] = (own.observations[at] - centre[i]) / unit[i]
   }
 
   function act({ centre, unit }: Scale): void {
-    for (let at = 0; at < actions.length; ) for (let i = 0; i < unit.length; i++, at++) own.actions[at] = centre[i] + unit[i] * actions[at]
+    for (let at = 0; at < actions.length;) for (let i = 0; i < unit.length; i++, at++) own.actions[at] = centre[i] + unit[i] * actions[at]
   }
 
   function reward({ centre, unit, steps }: RewardScale): void {
