@@ -1,5 +1,5 @@
 /** Copies a remote table to a local file or folder, which the ordinary readers then read. It fails unless the copy is complete. */
-import { createWriteStream } from 'node:fs'
+import { createWriteStream, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { throwIfAborted } from '../../base/abort.ts'
@@ -62,7 +62,9 @@ async function write(pieces: AsyncIterable<Buffer>, path: string, { signal, onPr
       yield piece
     }
   }
-  await pipeline(counted, createWriteStream(path), { signal }).catch((error: NodeJS.ErrnoException) => {
+  // A stream would create the file later, perhaps while its folder is removed after an early error.
+  const file = createWriteStream(path, { fd: openSync(path, 'w') })
+  await pipeline(counted, file, { signal }).catch((error: NodeJS.ErrnoException) => {
     throwIfAborted(signal, 'data: reading')
     throw error.syscall === 'write' ? unwritable(path, 'written', error, 'TUTTI_SCRATCH') : error
   })

@@ -65,7 +65,8 @@ const fixes: readonly (readonly [RegExp, string])[] = [
 
 function faultOf(address: string, error: unknown): string {
   const { message, code = '', hint } = error as Error & { readonly code?: string; readonly hint?: string }
-  const reason = message || code
+  // Node adds advice on its own flags, which `sslrootcert` replaces.
+  const reason = (message || code).replace(/; if the root CA .*/, '')
   const fix = fixes.find(([pattern]) => pattern.test(`${code} ${reason}`))?.[1] ?? 'check the address and the server'
   return shownText(withoutSecrets(`postgres: ${shownAddress(address)} cannot be read — ${reason} (${hint ?? fix})`))
 }
