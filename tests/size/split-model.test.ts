@@ -46,9 +46,10 @@ describe.skipIf(process.platform !== 'linux')('a large split model', { ...slow, 
 
   it.skipIf(!hasMpi())('trains under a memory limit per process at which one worker fails', async () => {
     const out = join(folder, 'limited')
-    // This limit also counts private memory that is never touched, such as the stacks of threads.
-    const limited = (flags: string) => execute('sh', ['-c', `ulimit -d ${640 * 1024}; exec "$@"`, 'sh', ...command(flags)])
-    await expect(limited(`--workers 1 --out ${out}-alone`)).rejects.toThrow(/segment .* cannot be created/)
+    // This limit also counts private memory that is never touched. V8 reserves 512 MiB for the code of each of a process's three threads.
+    const limitMiB = 640 + 3 * 512
+    const limited = (flags: string) => execute('sh', ['-c', `ulimit -d ${limitMiB * 1024}; exec "$@"`, 'sh', ...command(flags)])
+    await expect(limited(`--fabric mpi --workers 1 --out ${out}-alone`)).rejects.toThrow(/segment .* cannot be created/)
     await limited(`--system fsdp --fabric mpi --workers 4 --out ${out}`)
     const { config, ranks } = readRun(out)
     const driverBytes = 1024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`${peakScript}.txt`, 'utf8'))![1])
