@@ -6,7 +6,7 @@ import { BackendError } from '../../../base/errors.ts'
 import { keepLoaded } from '../../../base/memory/keep-loaded.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 
-export const installPlugin = 'pip install "jax[cuda13]<=0.12.1"'
+export const installPlugin = 'pip install "jax[cuda13]<=0.12.2"'
 
 /** The entries of a folder whose names match, with the newest version first. */
 function matching(folder: string, pattern: RegExp): string[] {

@@ -44,7 +44,7 @@ const entries = {
 /** The table begins with its size, its extensions, and a struct of three words that ends with the version. */
 const headWords = 5
 /** The minor versions of interface 0 whose structs have the layouts that this folder uses. */
-const versions = { oldest: 81, newest: 118 }
+const versions = { oldest: 81, newest: 122 }
 /** Later versions add fields at the end of a struct, for which 0 is the default. */
 const spareWords = 12
 const outOfMemory = 8
@@ -83,7 +83,7 @@ export function options(values: Readonly<Record<string, OptionValue>>): Field[] 
 
 export class Plugin {
   readonly file: string
-  /** The version of the interface, such as `0.118`. */
+  /** The version of the interface, such as `0.122`. */
   readonly version: string
   /** Whether it is NVIDIA's plugin. Otherwise it computes on the CPU. */
   readonly isCuda: boolean
