@@ -62,6 +62,8 @@ function furtherEntries(entries: object): string {
 export class SafetensorsWriter implements FileWriter {
   readonly #file: SeekingWriter
   #checksum = 0
+  /** All parts pass through it, because V8 would let dozens of used copies pile up. */
+  #copy = new Uint8Array()
 
   constructor(file: SeekingWriter, forms: Readonly<Record<string, TensorForm>>, metadata: Metadata) {
     this.#file = file
@@ -75,7 +77,9 @@ export class SafetensorsWriter implements FileWriter {
 
   write(part: Uint8Array): void {
     // The bytes are copied first, because other workers may change shared parameters between the checksum and the write.
-    const copy = new Uint8Array(Math.min(part.length, 2 ** 20))
+    const length = Math.min(part.length, 2 ** 20)
+    if (this.#copy.length < length) this.#copy = new Uint8Array(length)
+    const copy = this.#copy
     for (let at = 0; at < part.length; at += copy.length) {
       const piece = copy.subarray(0, part.length - at)
       piece.set(part.subarray(at, at + piece.length))
