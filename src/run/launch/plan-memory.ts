@@ -52,8 +52,8 @@ export interface MemoryPlan {
 
 const MiB = 2 ** 20
 
-/** Resident memory without any rows, measured with Node 20 on Linux. */
-const idleBytes = { thread: 22 * MiB, process: 85 * MiB, mpirun: 15 * MiB, backend: 30 * MiB } as const
+/** Resident memory without any rows, measured with Node 26 on Linux. */
+const idleBytes = { thread: 26 * MiB, process: 99 * MiB, mpirun: 15 * MiB, backend: 30 * MiB } as const
 
 const littleBytes = 100e6
 
