@@ -4,6 +4,13 @@
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
+// An older Node could not even parse the other modules. Bun and Deno only imitate a version.
+const { node, bun, deno } = process.versions
+if (Number.parseInt(node, 10) < 26 && !bun && !deno) {
+  process.stderr.write(`tutti: Node ${node} is too old — expected 26 or newer (https://nodejs.org)\n`)
+  process.exit(1)
+}
+
 const terminals = [0, 1, 2].filter(isatty)
 const output = fstatSync(1)
 // Node resets the SIGHUP that nohup has ignored, so only the redirected streams reveal nohup.
