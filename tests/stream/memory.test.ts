@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { stream } from '../../dist/index.js'
+import { collectGarbage } from '../../src/base/memory/collect-garbage.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
@@ -17,6 +18,8 @@ it('needs no more memory after ten million rows than after one million', { ...sl
     yield Buffer.from('x,word,y\n')
     // Each block has new words.
     for (let count = 0; count < 2000; count++) {
+      // Left alone, V8 allows itself more garbage for the first ten million rows.
+      if (count % 10 === 0) collectGarbage('all')
       resident.push(process.memoryUsage.rss())
       yield Buffer.from(block.replaceAll('#', String(count)))
     }
