@@ -71,7 +71,7 @@ const waitingWorkers = process.env.TUTTI_TESTS === 'slow' ? 1 : 0
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
   const exclude = [...(test.exclude ?? []), ...leftOut]
-  // With this variable, each start of Node loads all certificates. The tests start thousands of processes.
+  // Only downloads may depend on the certificates of this machine.
   const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
   return { test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 90_000, ...test, exclude, env } }
 }

@@ -18,8 +18,6 @@ export async function run(
 ): Promise<Ended> {
   // The npm settings of the command that started the tests must not leak into the new project.
   const own = Object.entries(process.env).filter(([name]) => !/^npm_(config|lifecycle|package)/i.test(name))
-  // Only npm needs the certificates, which Node loads at each start.
-  if (command !== 'npm') own.push(['NODE_EXTRA_CA_CERTS', ''])
   const child = spawn(command, args, { cwd: folder, env: { ...Object.fromEntries(own), ...more }, stdio: ['ignore', 'pipe', 'pipe'] })
   const [stdout, stderr, [status]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
   return { status: status as number | null, stdout, stderr }
