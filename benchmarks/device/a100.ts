@@ -8,7 +8,8 @@ import { networkLayout } from '../../src/engine/roles/network.ts'
 import { maskInputs } from '../../src/nn/forms.ts'
 import { slotsOf } from '../../src/nn/optimizer-spec.ts'
 import type { Precision } from '../../src/nn/runtime/choice/driver-plan.ts'
-import { compileOptions, programOf } from '../../src/nn/runtime/device/device.ts'
+import { compileOptions } from '../../src/nn/runtime/device/compile-options.ts'
+import { programOf } from '../../src/nn/runtime/device/device.ts'
 import { lowerToHlo } from '../../src/nn/runtime/device/hlo/lower-graph.ts'
 import { options, Plugin, text } from '../../src/nn/runtime/device/pjrt.ts'
 import { trainingGraph } from '../../src/nn/training-graph.ts'
@@ -56,7 +57,7 @@ export class A100 implements Disposable {
   compile(code: string): Compiled {
     for (const name of readdirSync(this.#dump)) rmSync(join(this.#dump, name), { recursive: true })
     const from = cpuSeconds()
-    const executable = this.#plugin.call('compileAhead', this.#topology, programOf(code), ...compileOptions(0, 0), 0, 0)[5]!
+    const executable = this.#plugin.call('compileAhead', this.#topology, programOf(code), ...compileOptions(0, 0, true), 0, 0)[5]!
     const seconds = cpuSeconds() - from
     const [, , args, results, reused, temporary] = Array.from(this.#plugin.call('plannedMemory', executable), Number)
     this.#plugin.call('destroyExecutable', executable)

@@ -89,7 +89,7 @@ export async function describeTrainingByRoles(
   const maxSteps = until.steps ?? Math.max(1, Math.round(until.epochs! / epochsPerStep))
   // `layOut` throws if the roles cannot train this model. That error comes before the one for unsupported options.
   countBytes((allocate) => code.layOut?.({ ...shape, maxSteps }, allocate))
-  const driverPlan = given.device === 'gpu' ? initialBackend(given) : undefined
+  const driverPlan = given.device === 'gpu' ? initialBackend(given, model.graph) : undefined
   const foreign = ofPrograms.filter((name) => given[name] !== undefined && !(driverPlan && name === 'precision'))
   if (foreign.length > 0)
     throw new ConfigError(

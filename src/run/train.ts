@@ -152,10 +152,10 @@ function textShare({ rows: { lengths, width } }: TrainJob): number {
 
 /** The options of the run that the record keeps, with their defaults filled in. */
 function recordedOptions(spec: TrainSpec, job: TrainJob): Record<string, unknown> {
-  const { until, reproducible, network, faults, gradClipNorm, gradClipValue, device } = spec
+  const { until, reproducible, network, faults, gradClipNorm, gradClipValue, device, recompute } = spec
   const { optimizer, schedule, loss, microBatches, lastBatch, partition, evaluateEvery } = job
   const intraOpThreads = job.intraOpThreads > 1 ? job.intraOpThreads : undefined
-  const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue, intraOpThreads, device }
+  const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue, intraOpThreads, device, recompute }
   const settled = { optimizer, schedule, loss, microBatches, lastBatch, partition: withoutGroups(partition), evaluateEvery }
   return present({ ...asked, ...settled })
 }

@@ -132,7 +132,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   it('too little memory gives the fix', () => {
     const [mirror, hlo] = [new Mirror(openDevice({ worker: 0 })), new HloBuilder()]
     const tooLarge = mirror.device.compile(hlo.text([hlo.positions([2 ** 46], 0, 'f32')]))
-    const attempt = () => mirror.device.finish(mirror.device.run(tooLarge, [], 1)[0]!)
+    const attempt = () => mirror.bind(tooLarge, [], [mirror.copyOf(new Float32Array(1))])()
     expect(attempt).toThrow(/the memory of the device is full.*--micro-batches/)
   })
 })

@@ -30,14 +30,19 @@ const cases = [
 describe.skipIf(lacksPlugins())('on the device', () => {
   it.each(cases)('$name from PyTorch learns and predicts as there with $system', async ({ name, ...spread }) => {
     const { model, dataset, features, before, after } = openRecorded(name, home)
-    const recipe = { loss: 'mean-squared-error', optimizer: optim.sgd({ learningRate: 0.05 }), until: { steps: 3 } } as const
+    const recipe = {
+      precision: 'float32',
+      loss: 'mean-squared-error',
+      optimizer: optim.sgd({ learningRate: 0.05 }),
+      until: { steps: 3 },
+    } as const
     await using trained = (await train({ model, data: dataset, ...recipe, ...spread, globalBatchSize: recordedRows, device: 'gpu' })).model
     const { values } = await trained.predict(features, { batchSize: recordedRows, device: 'gpu' })
     expect(relativeError(values, after)).toBeLessThan(1e-3 * relativeError(before, after))
   })
 
   it('the commands fine-tune the adapters of an encoder, and predict', async () => {
-    const run = `run --model ${tinyEncoder()} --data reviews.csv --target label --adapt 2 --steps 4 --workers 2`
+    const run = `run --model ${tinyEncoder()} --data reviews.csv --target label --adapt 2 --steps 4 --workers 2 --precision float32`
     await output(`${run} --out cpu`)
     expect(await output(`${run} --out gpu --device gpu`)).toMatch(/^device +software device; a step uploads/m)
     expect(readRun('gpu').summary.finalLoss).toBeCloseTo(readRun('cpu').summary.finalLoss!, 4)

@@ -11,7 +11,7 @@ import type { Graph } from '../../src/nn/graph/graph.ts'
 import { ruleOf } from '../../src/nn/graph/ops/table.ts'
 import { interfaceOf } from '../../src/nn/runtime/bind-buffers.ts'
 import { drawMask, maskInputs } from '../../src/nn/runtime/device/hlo/dropout.ts'
-import { loadGraph } from '../../src/nn/runtime/device/load-graph.ts'
+import { DeviceProgram } from '../../src/nn/runtime/device/device-program.ts'
 import { Mirror } from '../../src/nn/runtime/device/mirror.ts'
 import { openDevice } from '../../src/nn/runtime/device/open-device.ts'
 import { evaluate } from '../../src/nn/runtime/reference.ts'
@@ -30,12 +30,14 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   function run(graph: Graph, inputs: Arrays, options = {}): Arrays {
     opened ??= new Mirror(openDevice({ worker: 1 }))
     const mirror = opened
-    using program = loadGraph(graph, { mirror, batchSize, ...options })
+    using program = new DeviceProgram(graph, { mirror, batchSize, ...options })
     const outputs = Object.fromEntries(
-      program.outputs.map(({ name, dtype, length }) => [name, dtype === 'int32' ? new Int32Array(length) : new Float32Array(length)]),
+      program.signature.outputs.map(({ name, dtype, length }) => [
+        name,
+        dtype === 'int32' ? new Int32Array(length) : new Float32Array(length),
+      ]),
     )
-    const copies = (names: readonly { name: string }[], arrays: Arrays) => names.map(({ name }) => mirror.copyOf(arrays[name] as never))
-    mirror.run(program.loaded, copies(program.inputs, inputs), copies(program.outputs, outputs))
+    program.bind({ ...inputs, ...outputs } as never).run()
     return outputs
   }
 
@@ -107,13 +109,14 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expectReference([{ ...use('attention', { causal }, [rows, rows, rows, ['batch', 1, 1, 257]]), differentiate: [0, 1, 2] }])
   })
 
-  it('an id outside its table gives NaN instead of the last row', () => {
+  it('an id outside its table is an error', () => {
     const builder = new GraphBuilder()
     builder.output(
       'rows',
       builder.add('embedding', [builder.input('table', [2, 1], 'float32'), builder.input('ids', ['batch'], 'int32')], {}),
     )
-    expect([...run(builder.build(), { table: Float32Array.of(5, 6), ids: Int32Array.of(1, 2, 0) })['rows']!]).toEqual([6, Number.NaN, 5])
+    const attempt = () => run(builder.build(), { table: Float32Array.of(5, 6), ids: Int32Array.of(1, 2, 0) })
+    expect(attempt).toThrow(/an id is out of range — expected 0 to 1, got 2/)
   })
 
   it.each([undefined, { start: 7, length: 7, stride: 21 }])('dropout draws the bits of the CPU, with the part %j', (part) => {

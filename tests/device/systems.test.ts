@@ -21,7 +21,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
       const { learned: tensors, summary } = await run(system, {
         ...few,
         reproducible: false,
-        train: { device, driver: undefined as never },
+        train: { device, driver: undefined as never, ...(device === 'gpu' && { precision: 'float32' }) },
       })
       return { summary, values: Object.values(tensors).flatMap(({ values }) => Array.from(values, Number)) }
     }

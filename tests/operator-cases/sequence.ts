@@ -79,6 +79,7 @@ const arrangeCases: readonly Case[] = [
     ['batch', 5, 4],
   ]),
   use('embedding', {}, [[7, 3], { classes: 7, shape: ['batch', 4] }]),
+  use('lastUses', { rows: 7 }, [{ classes: 7, shape: ['batch', 4] }]),
   use('embeddingGradient', { rows: 7 }, [{ classes: 7, shape: ['batch', 4] }, ['batch', 4, 3]]),
   use('softmax', {}, [['batch', 2, 3, 4]]),
   use('logSoftmax', {}, [['batch', 2, 4]]),

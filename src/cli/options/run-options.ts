@@ -270,6 +270,7 @@ const training = ofTrain({
   backend: { value: 'name' },
   device: {},
   precision: {},
+  recompute: {},
   costs: { value: 'name', takes: 'fixed or measured', parse: parseOneOf(['fixed', 'measured'] as const) },
 })
 

@@ -13,6 +13,7 @@ import { type Model, modelFromJSON } from '../../nn/model.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import { compile, type CompileOptions } from '../../nn/runtime/compile.ts'
 import type { Executable } from '../../nn/runtime/executable.ts'
+import type { DeviceStep } from '../device/device-step.ts'
 import type { RankMemory } from '../trainer/trainer-parts.ts'
 import type { BatchBuffers } from './buffers.ts'
 import { type FrameMemory, partOf, pieceOf, type PieceRun, runsOf } from '../program/frames.ts'
@@ -31,19 +32,21 @@ export class Pieces {
   /** The table rows that have a gradient from the last run. The update or the `GradientSum` visits only these. */
   readonly touched: ReadRows[] = []
   readonly #appliesOwn: boolean
+  readonly #step: DeviceStep | undefined
 
-  private constructor(memory: RankMemory) {
+  private constructor(memory: RankMemory, step: DeviceStep | undefined) {
     const { job, rank, frames, staging } = memory
     this.#memory = memory
+    this.#step = step
     this.#runs = frames.map(() => new Map())
     this.#pieceOf = runsOf(job.program, rank.rank, staging.train[0]?.rows.length ?? 1)
     this.#appliesOwn = frames.length === 1 && appliesOwnGradient(job.program, rank.worldSize === 1)
   }
 
-  /** Compiles and binds all subgraphs. It yields while the backend builds its sessions. */
-  static *open(memory: RankMemory): RankTask<Pieces> {
+  /** Compiles and binds all subgraphs. It yields while the backend builds its sessions. @param step - Joins the update to the last one */
+  static *open(memory: RankMemory, step?: DeviceStep): RankTask<Pieces> {
     const { job } = memory
-    const pieces = new Pieces(memory)
+    const pieces = new Pieces(memory, step)
     const runs = new Set(pieces.#pieceOf.values())
     const arena = new Set([...runs].map(({ graph }) => graph)).size > 1 ? 'shared' : 'own'
     const options = {
@@ -55,9 +58,12 @@ export class Pieces {
     const executables = new Map<string, Executable>()
     for (const run of runs) {
       const batchSize = run.end - run.start
-      const key = `${run.instruction.piece} ${batchSize} ${run.instruction.adds === true}`
+      const { piece, adds = false, part = 0, of = 1 } = run.instruction
+      const updating = part === of - 1 ? step?.updating : undefined
+      const device = options.device && { device: { ...options.device, rows: step?.rows?.rows, ...updating } }
+      const key = `${piece} ${batchSize} ${adds} ${updating !== undefined}`
       const known = executables.get(key)
-      const executable = known ?? ((yield compilePiece(job, run, { ...options, batchSize })) as Executable)
+      const executable = known ?? ((yield compilePiece(job, run, { ...options, ...device, batchSize })) as Executable)
       executables.set(key, executable)
       for (const [frame, bound] of pieces.#runs.entries()) bound.set(run, pieces.#bind(run, executable, frame))
     }
@@ -94,6 +100,8 @@ export class Pieces {
       ...valuesFor(executable, { ...values, ...Object.fromEntries(spanning) }),
       ...Object.fromEntries((masks[frame] ?? []).map(({ name, values, part }) => [name, rows(part?.values ?? values)])),
       ...device?.maskArrays(rows(batch.rows), frame),
+      ...this.#step?.arrays,
+      ...Object.fromEntries(Object.entries(this.#step?.rows?.arrays ?? {}).map(([name, values]) => [name, rows(values)])),
       ...carried.train.arrays(start, end, batch.rows.length),
       [Object.keys(job.model.inputs)[0] as string]: rows(batch.features),
       target: rows(batch.target),
@@ -101,6 +109,7 @@ export class Pieces {
       divisor,
     }
     const bound = executable.bind(named)
+    if (this.#step) return () => bound.run()
     if (this.#appliesOwn) this.touched.push(...touchedRows(uses, named, layout, optimizer))
     const exchanged = layout.ranges.filter((range) => sumPlan?.tables.some(({ name }) => name === range.name))
     this.touched.push(...touchedRows(uses, named, { ranges: exchanged }))

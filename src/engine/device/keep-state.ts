@@ -1,11 +1,15 @@
 /** Puts the state of a Program's rank on its device. Code on the host gets that state only through accessors that take it back. */
 import type { F32 } from '../../base/memory/dtype.ts'
-import { edgePrefix } from '../../nn/graph/graph.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { specsOf } from '../exchange/coded-sum.ts'
 import { correctsMomentum } from '../compression/table.ts'
+import { updatesAtOnce } from '../program/one-step.ts'
 import { instructionsOf } from '../program/program.ts'
+import type { Augmentation } from '../rows/augmentation.ts'
+import type { PlacedRows } from '../rows/batch-source.ts'
 import type { RankMemory } from '../trainer/trainer-parts.ts'
+import { DeviceRows } from './device-rows.ts'
+import { DeviceStep } from './device-step.ts'
 import type { DeviceUpdate, WorkerDevice } from './worker-device.ts'
 
 export interface KeptState {
@@ -13,17 +17,24 @@ export interface KeptState {
   readonly buffers: TrainBuffers
   /** Absent if the optimiser runs on the host. */
   readonly deviceUpdate?: DeviceUpdate | undefined
+  /** Takes the place of `deviceUpdate` if the update is part of the last subgraph. */
+  readonly deviceStep?: DeviceStep | undefined
 }
 
-/** Call it before any graph is bound. */
-export async function keepState(device: WorkerDevice, memory: RankMemory): Promise<KeptState> {
+/** Call it before any graph is bound. @param source - The training rows */
+export async function keepState(
+  device: WorkerDevice,
+  memory: RankMemory,
+  source: PlacedRows,
+  augmentation?: Augmentation,
+): Promise<KeptState> {
   const { job, buffers, frames, carried } = memory
   const { mirror } = device
   const replicas = [buffers.parameters, ...frames.flatMap(({ copies }) => Object.values(copies))]
   device.keepTrained(job.layout, [...replicas, buffers.gradients, ...buffers.slots])
   for (const replica of replicas) device.keepFrozen(job.layout, replica)
   mirror.keep(buffers.scored, true)
-  for (const [name, value] of frames.flatMap(({ values }) => Object.entries(values))) if (name.startsWith(edgePrefix)) mirror.keep(value)
+  for (const value of frames.flatMap(({ values }) => Object.values(values))) mirror.keep(value)
   for (const state of [carried.train, carried.evaluation]) state.keepOn(mirror)
 
   function takenBack(flat: F32): F32 {
@@ -45,7 +56,17 @@ export async function keepState(device: WorkerDevice, memory: RankMemory): Promi
       return mirror.takeBack(buffers.scored)
     },
   }
-  return { buffers: guarded, deviceUpdate: await compileUpdate(device, memory) }
+  const deviceStep = stepOf(device, memory, source, augmentation)
+  return { buffers: guarded, deviceStep, deviceUpdate: deviceStep ? undefined : await compileUpdate(device, memory) }
+}
+
+function stepOf({ mirror }: WorkerDevice, memory: RankMemory, source: PlacedRows, augmentation?: Augmentation): DeviceStep | undefined {
+  const { program, optimizer, gradClipNorm, gradClipValue, model } = memory.job
+  if (optimizer.kind === 'lbfgs' || !updatesAtOnce(program, memory.rank.worldSize)) return undefined
+  const { features, rows } = memory.staging.train[0]!
+  const [input = ''] = Object.keys(model.inputs)
+  const stored = features instanceof Float32Array ? DeviceRows.open(mirror, input, source, rows.length, augmentation) : undefined
+  return new DeviceStep(mirror, memory, { optimizer, gradClipNorm, gradClipValue }, stored)
 }
 
 /** Tables on the disk, and codecs that apply the momentum themselves, need the state on the host in every step. */

@@ -1,10 +1,11 @@
 /** Clipping and one step of an optimiser as a graph. `parameters/update-rule.ts` does the same on the host. */
 import { GraphBuilder, type Value } from '../../nn/graph/builder.ts'
-import { gradientPrefix, type Graph, parameterPrefix } from '../../nn/graph/graph.ts'
+import { gradientPrefix, type Graph, parameterPrefix, rowGradientPrefix, rowsPrefix } from '../../nn/graph/graph.ts'
 import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import { nextPrefix } from '../../nn/runtime/device/hlo/lower-graph.ts'
+import type { TensorInfo } from '../../nn/runtime/executable.ts'
 import type { ClipLimits } from '../parameters/clip-gradient.ts'
-import type { ParameterRange } from '../parameters/layout.ts'
+import type { UpdatedRange } from './packs.ts'
 
 export interface UpdateSpec extends ClipLimits {
   readonly optimizer: Exclude<OptimizerSpec, { kind: 'lbfgs' }>
@@ -12,13 +13,8 @@ export interface UpdateSpec extends ClipLimits {
   readonly mu?: number | undefined
 }
 
-/** The inputs besides the parameters and their gradients. `numbers` is the result of {@link stepNumbers}. */
-export const updateInputs = { numbers: 'numbers', anchor: 'anchor:', slot: (at: number): string => `slot${at}:` }
-
-/** The learning rate, and the bias corrections of both moments. @param count - The number of the update, from 1 */
-export function stepNumbers(optimizer: OptimizerSpec, rate: number, count: number): number[] {
-  return 'beta1' in optimizer ? [rate, 1 / (1 - optimizer.beta1 ** count), 1 / Math.sqrt(1 - optimizer.beta2 ** count)] : [rate, 1, 1]
-}
+/** The inputs besides the parameters and their gradients. `UpdateArrays` provides them. */
+export const updateInputs = { numbers: 'update numbers', anchor: 'anchor:', kinds: 'kinds:', slot: (at: number): string => `slot${at}:` }
 
 function arithmetic(builder: GraphBuilder) {
   const binary = (op: 'add' | 'sub' | 'mul' | 'div') => (a: Value, b: Value) => builder.add(op, [a, b], {})
@@ -43,32 +39,82 @@ function arithmetic(builder: GraphBuilder) {
 
 type Arithmetic = ReturnType<typeof arithmetic>
 
-/** The outputs replace the parameters and the slots. All tensors are flat. */
-export function updateGraph(ranges: readonly ParameterRange[], spec: UpdateSpec): Graph {
+/** The values that an update reads of one parameter, and the function that outputs a change of one of them. */
+interface Updated {
+  readonly w: Value
+  readonly g: Value
+  readonly slots: readonly Value[]
+  write(name: string, before: Value, after: Value): void
+}
+
+/**
+ * The outputs replace the parameters and the slots.
+ * @param given - The outputs of the training graph. If they have the gradient of a table as rows, only those rows are read and written
+ */
+export function updateGraph(ranges: readonly UpdatedRange[], spec: UpdateSpec, given: readonly TensorInfo[] = []): Graph {
   const builder = new GraphBuilder()
   const math = arithmetic(builder)
   const { add, sub, mul, div, times } = math
   const { optimizer, mu, gradClipValue, gradClipNorm } = spec
+  const select = (condition: Value, a: Value, b: Value): Value => builder.add('select', [condition, a, b], {})
   const tensors = ranges.map((range) => {
     const input = (prefix: string): Value => builder.input(prefix + range.name, [range.length], 'float32')
-    const [w, given] = [input(parameterPrefix), input(gradientPrefix)]
-    if (range.update === 'statistic') return { range, w, g: given, slots: undefined }
-    const whole = mu === undefined ? given : add(given, times(mu, sub(w, input(updateInputs.anchor))))
-    const g = gradClipValue === undefined ? whole : builder.add('clip', [whole], { min: -gradClipValue, max: gradClipValue })
-    return { range, w, g, slots: slotsOf(optimizer).map((_, at) => input(updateInputs.slot(at))) }
+    const prefixes = range.update === 'statistic' ? [] : slotsOf(optimizer).map((_, at) => updateInputs.slot(at))
+    const [w, slots] = [input(parameterPrefix), prefixes.map(input)]
+    const write = (name: string, _: Value, after: Value): void => builder.output(nextPrefix + name, after)
+    const updated = usedRows(range, w, slots, given) ?? { w, g: input(gradientPrefix), slots, write }
+    const kinds = range.parts && input(updateInputs.kinds)
+    const own = kinds ? select(kinds, updated.g, math.number(0)) : updated.g
+    const whole = mu === undefined || range.update === 'statistic' ? own : add(own, times(mu, sub(w, input(updateInputs.anchor))))
+    const clipped = gradClipValue === undefined ? whole : builder.add('clip', [whole], { min: -gradClipValue, max: gradClipValue })
+    return { ...updated, range, kinds, clipped, names: [w, ...slots].map(({ id }) => id) }
   })
-  const squares = gradClipNorm === undefined ? [] : tensors.flatMap(({ g, slots }) => (slots ? math.squares(g) : []))
-  const norm = squares.length > 0 ? math.sqrt(squares.reduce(add)) : undefined
-  const shrink = norm && math.orOne(math.plus(norm, -gradClipNorm!), div(math.number(gradClipNorm!), norm))
-  for (const { range, w, g, slots } of tensors) {
-    const { change, next } = slots ? stepOf(math, optimizer, range.decay, w, shrink ? mul(g, shrink) : g, slots) : { change: g, next: [] }
-    builder.output(nextPrefix + w.id, sub(w, change))
-    for (const [at, value] of next.entries()) builder.output(nextPrefix + slots![at]!.id, value)
+  const trained = tensors.filter(({ range }) => range.update === 'optimizer')
+  const norm =
+    gradClipNorm !== undefined && trained.length > 0 && math.sqrt(trained.map(({ clipped }) => math.squares(clipped)).reduce(add))
+  const shrink = norm && math.orOne(math.plus(norm, -gradClipNorm), div(math.number(gradClipNorm), norm))
+  for (const { range, w, g, slots, write, kinds, clipped, names } of tensors) {
+    const decaying = kinds ? mul(w, math.positivePart(math.plus(kinds, -1))) : w
+    const step =
+      range.update === 'optimizer' && stepOf(math, optimizer, range.decay, decaying, shrink ? mul(clipped, shrink) : clipped, slots)
+    // The gradient of a running statistic is its change.
+    const { change, next } = step || { change: g, next: [] }
+    write(names[0]!, w, sub(w, kinds ? select(kinds, change, g) : change))
+    for (const [at, value] of next.entries()) write(names[1 + at]!, slots[at]!, value)
   }
   return builder.build()
 }
 
-/** The amount that a step subtracts from a parameter, and the new values of its slots. */
+/**
+ * The rows of a table that a batch has used. The last use of a row gets the gradients of all its uses. The other uses get zeros, for which
+ * the optimiser changes nothing, so all changes can be added to the table. Undefined if the gradient is dense.
+ */
+function usedRows({ name, shape }: UpdatedRange, table: Value, slots: readonly Value[], given: readonly TensorInfo[]): Updated | undefined {
+  const { builder } = table
+  const shaped = (x: Value, ...extents: number[]): Value => builder.add('reshape', [x], { shape: extents })
+  const joined = (prefix: string): Value[] =>
+    given
+      .filter((output) => output.name.startsWith(prefix) && output.name.slice(prefix.length).replace(/^\d+:/, '') === name)
+      .map((output) => builder.input(output.name, [output.length], output.dtype))
+  const uses = joined(rowsPrefix)
+  if (uses.length === 0) return undefined
+  const [ids, gradients] = [uses, joined(rowGradientPrefix)].map((parts) => builder.add('concat', parts, { dim: 0 })) as [Value, Value]
+  const [[rows, width], count] = [shape as [number, number], Number(ids.shape[0])]
+  const summed = (places: Value, values: Value, into: number): Value =>
+    builder.add('embeddingGradient', [places, shaped(values, count, width)], { rows: into })
+  const used = (all: Value): Value => shaped(builder.add('embedding', [shaped(all, rows, width), ids], {}, name), count * width)
+  return {
+    w: used(table),
+    g: shaped(summed(builder.add('lastUses', [ids], { rows }), gradients, count), count * width),
+    slots: slots.map(used),
+    write(input, before, after) {
+      const changes = summed(ids, builder.add('sub', [after, before], {}), rows)
+      builder.output(nextPrefix + input, builder.add('add', [shaped(builder.value(input), rows, width), changes], {}))
+    },
+  }
+}
+
+/** The amount that a step subtracts from a parameter, and the new values of its slots. @param w - Is 0 where a pack does not decay */
 function stepOf(math: Arithmetic, optimizer: UpdateSpec['optimizer'], decays: boolean, w: Value, g: Value, slots: readonly Value[]) {
   const { add, sub, mul, div, times, sqrt, plus, mix, norm, rate } = math
   const decay = decays ? optimizer.weightDecay : 0

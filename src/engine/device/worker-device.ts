@@ -1,24 +1,18 @@
 /** The device of one worker, with the parts of a step that differ there. */
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
-import { gradientPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
+import { parameterPrefix } from '../../nn/graph/graph.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { DriverPlan } from '../../nn/runtime/choice/driver-plan.ts'
 import { compile, type CompileOptions } from '../../nn/runtime/compile.ts'
 import { maskInputs } from '../../nn/runtime/device/hlo/dropout.ts'
-import { nextPrefix } from '../../nn/runtime/device/hlo/lower-graph.ts'
 import { Mirror } from '../../nn/runtime/device/mirror.ts'
 import { openDevice } from '../../nn/runtime/device/open-device.ts'
 import { cached } from '../../nn/cached.ts'
-import type { TrainBuffers } from '../buffers/buffers.ts'
 import { type MaskBuffer, maskStream } from '../buffers/masks.ts'
-import { type ParameterLayout, viewsByName } from '../parameters/layout.ts'
-import { stepNumbers, updateGraph, updateInputs, type UpdateSpec } from './update-graph.ts'
-
-/** The flat arrays that an update reads and writes. */
-export interface UpdatedArrays extends Pick<TrainBuffers, 'parameters' | 'gradients' | 'slots'> {
-  readonly anchor?: F32 | undefined
-}
+import type { ParameterLayout } from '../parameters/layout.ts'
+import { UpdateArrays, type UpdatedFlats } from './update-arrays.ts'
+import { updateGraph, type UpdateSpec } from './update-graph.ts'
 
 /** @param count - The number of the update, from 1 */
 export type DeviceUpdate = (rate: number, count: number) => Promise<void>
@@ -28,6 +22,8 @@ export class WorkerDevice {
   readonly #plan: DriverPlan
   /** The seed and the step of the masks of each frame. */
   readonly #keys = new Map<number, I32>()
+  /** The inputs that are frozen parameters. */
+  readonly #frozen = new Set<string>()
 
   /** @param isSpeaker - Whether this worker tells the user about its device @throws {BackendError} without a plugin or a GPU */
   constructor(rank: Pick<RankEnvironment, 'placesOnHost' | 'localRank' | 'worldSize' | 'emit'>, plan: DriverPlan, isSpeaker: boolean) {
@@ -41,7 +37,8 @@ export class WorkerDevice {
   /** The options of `compile`. @param masks - The masks that the graph draws itself, from {@link maskArrays} */
   compiling(masks: readonly MaskBuffer[] = []): Pick<CompileOptions, 'plan' | 'device'> {
     const drawn = masks.map(({ name, keep, part }, at) => [name, { stream: maskStream + at, keep, part }])
-    return { plan: this.#plan, device: { mirror: this.mirror, masks: Object.fromEntries(drawn) } }
+    const isFrozen = (input: string): boolean => this.#frozen.has(input)
+    return { plan: this.#plan, device: { mirror: this.mirror, masks: Object.fromEntries(drawn), isFrozen } }
   }
 
   /** The arrays that a graph reads instead of masks. @param rows - The numbers of its rows */
@@ -63,35 +60,25 @@ export class WorkerDevice {
   }
 
   /** Frozen parameters do not change after the first run, so they are uploaded only once. */
-  keepFrozen({ length }: ParameterLayout, parameters: F32): void {
+  keepFrozen({ length, ranges }: ParameterLayout, parameters: F32): void {
+    for (const { name, update } of ranges) if (update === 'nothing') this.#frozen.add(parameterPrefix + name)
     this.mirror.keep(parameters.subarray(length), true)
   }
 
   /** Compiles the optimiser. Undefined if it must run on the host: L-BFGS needs the loss for its line search. */
   async compileUpdate(
     layout: ParameterLayout,
-    { parameters, gradients, slots, anchor }: UpdatedArrays,
+    flats: UpdatedFlats,
     { optimizer, ...options }: Omit<UpdateSpec, 'optimizer'> & { readonly optimizer: OptimizerSpec },
   ): Promise<DeviceUpdate | undefined> {
     const ranges = layout.ranges.filter(({ update, length }) => update !== 'nothing' && length > 0)
     if (optimizer.kind === 'lbfgs' || ranges.length === 0) return undefined
-    const executable = await compile(updateGraph(ranges, { ...options, optimizer }), {
-      ...this.compiling(),
-      plan: { driver: 'xla' },
-      batchSize: 1,
-    })
-    const numbers = new Float32Array(3)
-    const flats = [
-      ...['', nextPrefix].flatMap((next) => [
-        viewsByName({ ranges }, parameters, next + parameterPrefix),
-        ...slots.map((slot, at) => viewsByName({ ranges }, slot, next + updateInputs.slot(at))),
-      ]),
-      viewsByName({ ranges }, gradients, gradientPrefix),
-      anchor && viewsByName({ ranges }, anchor, updateInputs.anchor),
-    ]
-    const bound = executable.bind(Object.assign({ [updateInputs.numbers]: numbers }, ...flats))
+    const graph = updateGraph(ranges, { ...options, optimizer })
+    const executable = await compile(graph, { ...this.compiling(), plan: { driver: 'xla' }, batchSize: 1 })
+    const arrays = new UpdateArrays(this.mirror, ranges, flats, optimizer)
+    const bound = executable.bind(arrays.named)
     return (rate, count) => {
-      numbers.set(stepNumbers(optimizer, rate, count))
+      arrays.prepare(rate, count)
       return bound.run()
     }
   }

@@ -73,7 +73,7 @@ export function runsOf(program: Program, rank: number, rows: number): ReadonlyMa
     const run = cached(known, key, () => {
       const whole = program.pieces?.[piece] as Graph
       const { start, end } = blockRange(rows, of, part)
-      const { graph, uses } = pieceOf(whole, end - start, adds === true, program.hasDenseTables ? [] : undefined)
+      const { graph, uses } = pieceOf(whole, end - start, adds === true, program.sparseTables)
       return { instruction, whole, graph: withLocalImages(graph, images), uses, start, end }
     })
     runs.set(instruction, run)

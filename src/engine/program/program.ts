@@ -102,8 +102,8 @@ export interface Program {
   /** The parameter names of each bucket, in the order in which the backward pass finishes them (default: one bucket). */
   readonly buckets?: readonly (readonly string[])[]
   readonly store?: StoreSpec
-  /** The subgraphs return the whole gradient of each embedding table, as a device needs it. tutti sets it. @internal */
-  readonly hasDenseTables?: true
+  /** The only embedding tables whose gradients the subgraphs may return as rows (default: all). tutti sets it. @internal */
+  readonly sparseTables?: readonly string[]
   /** Whether replicas may differ between exchanges. Checkpoints then hold the replica of every rank. */
   readonly replicasDiffer: boolean
   /**

@@ -82,10 +82,14 @@ export class StepClock {
 
   /** Rebooks the time since `from` from computing to exchange, because a computing instruction had to wait. */
   bookWait(from: number): void {
-    const seconds = this.#now() - from
+    this.rebook(this.#now() - from, 'compute', 'exchange')
+  }
+
+  /** Moves a part of an instruction's time to another activity. */
+  rebook(seconds: number, from: Activity, to: Activity): void {
     for (const times of [this.#total, this.#sinceReport]) {
-      times.compute -= seconds
-      times.exchange += seconds
+      times[from] -= seconds
+      times[to] += seconds
     }
   }
 

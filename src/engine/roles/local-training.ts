@@ -218,7 +218,7 @@ export class LocalTraining {
       for (const [i, value] of this.#tally.entries()) tallies[i] = (tallies[i] as number) + value
     }
     takeBack?.()
-    device?.mirror.log.forgetBytes()
+    device?.mirror.log.leaveOut()
     return Float64Array.from([sum, weight, ...tallies])
   }
 

@@ -40,7 +40,8 @@ export class Augmentation {
   readonly #spec: AugmentationSpec
   readonly #shape: readonly [number, number, number]
   readonly #seed: number
-  readonly #moves: I32
+  /** For each image of the last batch: whether it is mirrored, and how far it moves down and right. */
+  readonly moves: I32
   readonly #scratch: F32
 
   /** @param shape - The channels, height and width of an image. A clip also has frames, which all move alike @param rows - The batch size */
@@ -48,12 +49,12 @@ export class Augmentation {
     this.#spec = spec
     this.#shape = [shape.slice(0, -2).reduce((a, b) => a * b), shape.at(-2)!, shape.at(-1)!]
     this.#seed = seed
-    this.#moves = allocate('int32', 3 * rows, 'moves of images')
+    this.moves = allocate('int32', 3 * rows, 'moves of images')
     this.#scratch = allocate('float32', this.#shape[1] * this.#shape[2], 'one plane of an image')
   }
 
-  /** @param blank - The value of a stored 0 after normalisation */
-  apply(kernels: Kernels, batch: BatchBuffers, epoch: number, blank: number): void {
+  /** @param blank - The value of a stored 0 after normalisation @param withFeatures - False if a device moves the images */
+  apply(kernels: Kernels, batch: BatchBuffers, epoch: number, blank: number, withFeatures = true): void {
     const { flip, target } = this.#spec
     // A target can only move by whole cells.
     const stride = target ? targetStride(target, this.#shape, batch.target.length / batch.rows.length)! : 1
@@ -61,11 +62,11 @@ export class Augmentation {
     const places = 2 * shift + 1
     batch.rows.forEach((row, i) => {
       const drawn = (j: number): number => word(this.#seed, augmentationStream, row, 4 * epoch + j)
-      this.#moves[3 * i] = flip ? drawn(0) >>> 31 : 0
-      this.#moves[3 * i + 1] = stride * ((drawn(1) % places) - shift)
-      this.#moves[3 * i + 2] = stride * ((drawn(2) % places) - shift)
+      this.moves[3 * i] = flip ? drawn(0) >>> 31 : 0
+      this.moves[3 * i + 1] = stride * ((drawn(1) % places) - shift)
+      this.moves[3 * i + 2] = stride * ((drawn(2) % places) - shift)
     })
-    kernels.flipShift(batch.features as Float32Array, this.#shape, this.#moves, blank, this.#scratch)
+    if (withFeatures) kernels.flipShift(batch.features as Float32Array, this.#shape, this.moves, blank, this.#scratch)
     if (target) this.#moveTargets(batch.target, target, stride)
   }
 
@@ -76,9 +77,9 @@ export class Augmentation {
     const before = this.#scratch
     for (let plane = 0, at = 0; at < values.length; plane++) {
       const move = 3 * Math.floor(plane / planes)
-      const isMirrored = this.#moves[move] === 1
-      const down = this.#moves[move + 1]! / stride
-      const right = this.#moves[move + 2]! / stride
+      const isMirrored = this.moves[move] === 1
+      const down = this.moves[move + 1]! / stride
+      const right = this.moves[move + 2]! / stride
       const sign = isMirrored && plane % planes === signed ? -1 : 1
       for (let cell = 0; cell < height * width; cell++) before[cell] = sign * values[at + cell]!
       for (let y = 0 - down; y < height - down; y++)

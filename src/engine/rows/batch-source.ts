@@ -4,6 +4,7 @@ import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32, F64, I32, U8 } from '../../base/memory/dtype.ts'
 import type { Augmentation } from './augmentation.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
+import type { DeviceRows } from '../device/device-rows.ts'
 import { type RowWindow, visibleRows } from './row-window.ts'
 import { ignoredTarget, unlabelled } from '../../data/rows/unlabelled.ts'
 
@@ -43,6 +44,10 @@ export function gatherRows(kernels: Kernels, source: PlacedRows, batch: BatchBuf
   if (source.sparse) copySparse(source.sparse, source.width, batch.rows, batch.features)
   else if (batch.features instanceof Int32Array) kernels.gatherInt32(source.features, batch.rows, batch.features)
   else kernels.gather(source.features, batch.rows, source.width, batch.features, source.scale, source.shift)
+  gatherTargets(kernels, source, batch)
+}
+
+function gatherTargets(kernels: Kernels, source: PlacedRows, batch: BatchBuffers): void {
   const { target } = batch
   if (target instanceof Int32Array) {
     kernels.gatherInt32(source.targets, batch.rows, target)
@@ -60,13 +65,22 @@ export class BatchSource {
   readonly #batches: Batches
   readonly #augmentation: Augmentation | undefined
   readonly #placeOf: PlaceOf
+  readonly #onDevice: DeviceRows | undefined
 
-  constructor(kernels: Kernels, source: PlacedRows, batches: Batches, placeOf: PlaceOf, augmentation?: Augmentation) {
+  constructor(
+    kernels: Kernels,
+    source: PlacedRows,
+    batches: Batches,
+    placeOf: PlaceOf,
+    augmentation?: Augmentation,
+    onDevice?: DeviceRows,
+  ) {
     this.#kernels = kernels
     this.#source = visibleRows(source)
     this.#batches = batches
     this.#augmentation = augmentation
     this.#placeOf = placeOf
+    this.#onDevice = onDevice
   }
 
   /** @param step - Counted from 0 @returns the number of positions that count in this rank's batch and in the global batch */
@@ -76,11 +90,13 @@ export class BatchSource {
     for (let i = 0; i < batch.weight.length; i++) batch.weight[i] = i < count ? 1 : 0
     // Padding has no weight, so any row in memory will do.
     for (let i = 0; i < batch.rows.length; i++) batch.rows[i] = i < count || i === 0 ? this.#placeOf(rows[i]!, epoch) : batch.rows[0]!
-    gatherRows(this.#kernels, this.#source, batch)
+    const withFeatures = this.#onDevice?.choose(batch.rows) ?? true
+    if (withFeatures) gatherRows(this.#kernels, this.#source, batch)
+    else gatherTargets(this.#kernels, this.#source, batch)
     const units = unitsOf(this.#source, batch.rows, count)
     // Random draws for a row depend on its number, not on its position.
     batch.rows.set(rows)
-    this.#augmentation?.apply(this.#kernels, batch, epoch, this.#source.shift)
+    this.#augmentation?.apply(this.#kernels, batch, epoch, this.#source.shift, withFeatures)
     return { units, globalUnits }
   }
 }

@@ -1,6 +1,7 @@
 import { Batches } from '../../data/rows/batches.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Kernels } from '../../base/kernels/kernels.ts'
+import type { DeviceRows } from '../device/device-rows.ts'
 import type { Augmentation } from './augmentation.ts'
 import { BatchSource, type PlacedRows, type PlaceOf } from './batch-source.ts'
 import { rankBatchSize } from '../buffers/buffers.ts'
@@ -20,6 +21,7 @@ export function batchSources(
   data: PlacedRows,
   kernels: Kernels,
   augmentation?: Augmentation,
+  onDevice?: DeviceRows,
 ): (part: number, of: number) => BatchSource {
   const how = batchOptions(job, data.window !== undefined)
   const placeOf = placesOfRows(job, rank, data)
@@ -28,7 +30,7 @@ export function batchSources(
   function open(part: number, of: number): BatchSource {
     const batches = job.rows.owners ? new SiteBatches(job.rows, part, how) : new Batches({ ...how, worldSize: of, rank: part, like })
     like ??= batches
-    return new BatchSource(kernels, data, batches, placeOf, augmentation)
+    return new BatchSource(kernels, data, batches, placeOf, augmentation, onDevice)
   }
   function sourceOf(part: number, of: number): BatchSource {
     sources[of] ??= []

@@ -48,7 +48,9 @@ export function layOutStaging(job: TrainJob, rank: number, worldSize: number, al
     train: Array.from({ length: frameCount(job.program, rank) }, () => batchBuffers(rows, features, target, allocate)),
     evaluation: batchBuffers(evaluationBatchSize(job, numEvaluationRows(job), worldSize), features, target, allocate),
   }
-  return { staging, masks: staging.train.map(() => maskBuffers(job, rows, allocate, rank)), augmentation }
+  // A device draws its masks itself.
+  const maskRows = job.driverPlan.driver === 'xla' ? 0 : rows
+  return { staging, masks: staging.train.map(() => maskBuffers(job, maskRows, allocate, rank)), augmentation }
 }
 
 /** Allocates the flat arrays of a rank, and its buffers for evaluation. */

@@ -116,9 +116,10 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const dataKernels = kernelsFor(dataSegment)
   const device = yield* deviceOf(rank, job.driverPlan, rank.rank === 0)
   const memory: RankMemory = { ...own, job, rank, shard, buffers: bound, staging, masks, device, divisor: bound.scalars.subarray(0, 1) }
-  const kept = device && (yield* waitFor(import('../device/keep-state.ts').then(({ keepState }) => keepState(device, memory))))
+  const keeping = device && import('../device/keep-state.ts').then(({ keepState }) => keepState(device, memory, source, augmentation))
+  const kept = keeping && (yield* waitFor(keeping))
   const buffers = kept?.buffers ?? bound
-  const pieces = yield* Pieces.open(memory)
+  const pieces = yield* Pieces.open(memory, kept?.deviceStep)
   const scoring = yield* openScoring(memory)
   const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
   const store = shared.store
@@ -129,7 +130,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
     ...memory,
     ...kept,
     bound,
-    sourceOf: batchSources(job, rank, source, dataKernels, augmentation),
+    sourceOf: batchSources(job, rank, source, dataKernels, augmentation, kept?.deviceStep?.rows),
     scored: validation ?? test,
     test: validation && test,
     pieces,

@@ -185,7 +185,12 @@ export class Trainer implements Machine, WorkingRank {
     const reads = this.#blockReads
     this.#rank.advance(blockSeconds * (reads - this.#chargedReads))
     this.#chargedReads = reads
-    return this.#parts.pieces.run(instruction, this.frames.at(instruction.ago))
+    const { pieces, device, deviceStep } = this.#parts
+    deviceStep?.prepare(this.rate, this.step + 1)
+    const running = pieces.run(instruction, this.frames.at(instruction.ago))
+    if (device === undefined || this.#rank.isVirtual) return running
+    // Compiling and checking are not training.
+    return running.then(() => this.clock.rebook(device.mirror.log.takePreparingSeconds(), 'compute', 'other'))
   }
 
   factor(factor: Factor): number {
@@ -257,7 +262,8 @@ export class Trainer implements Machine, WorkingRank {
 
   /** Applies the optimiser to this rank's replica, or to its slice of the replica that all threads share. */
   update(): RankTask | undefined {
-    const { buffers, deviceUpdate } = this.#parts
+    const { buffers, deviceUpdate, deviceStep } = this.#parts
+    if (deviceStep) return void deviceStep.started(this.step + 1, this.#noteLoss)
     const { layout, optimizer, sharesReplica } = this.job
     // The number of updates that this rank has applied, for the bias correction of Adam.
     const count = this.step - this.skipped + 1
@@ -298,9 +304,11 @@ export class Trainer implements Machine, WorkingRank {
 
   report(): RankTask | undefined {
     this.step++
+    if (this.stopping || this.step === this.job.steps) this.#finishSteps()
     if (this.store !== undefined) this.staleness[this.store.lead] = (this.staleness[this.store.lead] ?? 0) + 1
     this.clock.endStep(this.storeClock)
     this.#parts.device?.mirror.log.endStep()
+    if (this.#parts.deviceStep) return undefined
     const loss = this.#loss()
     if (!Number.isFinite(loss)) this.divergedAt ??= this.step
     if (this.divergedAt !== undefined) this.#mark.set('step', 0)
@@ -310,6 +318,20 @@ export class Trainer implements Machine, WorkingRank {
     const isPrivate = this.job.rows.owners && this.job.program.replicasDiffer && this.lastSummed === 'gradients'
     this.#report(this.#progress, isPrivate ? Number.NaN : loss)
     return this.#turns?.isOverAt(this.storeClock) ? this.#nextTurn(this.#turns) : undefined
+  }
+
+  /** Gets the losses of a device, which arrive some steps late. */
+  readonly #noteLoss = (step: number, loss: number): void => {
+    if (!Number.isFinite(loss)) this.divergedAt ??= step
+    this.#report(step, loss)
+  }
+
+  /** Waits for the steps that a device has not finished. This is training, whichever instruction needs it. */
+  #finishSteps(): void {
+    if (this.#parts.deviceStep === undefined) return
+    const from = this.clock.now()
+    this.#parts.deviceStep.finish(this.#noteLoss)
+    this.clock.rebook(this.clock.now() - from, 'other', 'compute')
   }
 
   /** Begins the next turn. If the last one has completed the step of an evaluation, this rank takes its snapshot. */
@@ -347,11 +369,12 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   *evaluate(of: string): RankTask {
+    this.#finishSteps()
     if (of === 'snapshots') yield* this.evaluator.scoreSnapshots()
     else yield* this.evaluator.evaluate(of, this.moment)
     if (this.evaluator.satisfied) this.stopping = true
     yield* this.saver.saveBest()
-    this.#parts.device?.mirror.log.forgetBytes()
+    this.#parts.device?.mirror.log.leaveOut()
   }
 
   get moment(): Moment {
@@ -361,6 +384,7 @@ export class Trainer implements Machine, WorkingRank {
   checkpoint(always: boolean): RankTask | undefined {
     const isNeeded = always ? this.interrupted || !this.job.checkpoint?.isTemporary : this.saver.wanted
     if (!isNeeded) return undefined
+    this.#finishSteps()
     // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it together once they have agreed to
     // stop.
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
@@ -371,11 +395,12 @@ export class Trainer implements Machine, WorkingRank {
 
   /** Runs the first batch without updating anything, so that sessions and caches are warm before the clock starts. */
   *warmUp(): RankTask {
-    if (this.job.warmUpSteps === 0) return
+    if (this.job.warmUpSteps === 0 || this.#parts.deviceStep) return
     const first = [...instructionsOf(this.job.program, this.#rank.rank)].find((each) => each.do === 'batch')
     if (first !== undefined) this.frames.begin(first, this.step)
     using _ = this.#parts.device?.mirror.rehearse(this.#parts.frames.length > 1 ? 'all' : 'edges')
     for (let n = 0; n < this.job.warmUpSteps; n++) yield* this.#parts.pieces.warmUp()
+    this.#parts.device?.mirror.log.leaveOut()
   }
 
   /** The result of this rank, without its parameters. */

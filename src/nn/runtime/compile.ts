@@ -4,7 +4,7 @@ import type { Graph } from '../graph/graph.ts'
 import { closedWithRun } from '../../base/memory/run-scope.ts'
 import { choosePlan } from './choice/choose-plan.ts'
 import type { DriverPlan, Precision } from './choice/driver-plan.ts'
-import type { DeviceOptions } from './device/load-graph.ts'
+import type { DeviceCompileOptions } from './device/compile-for-device.ts'
 import { compileOnnxRuntime } from './onnxruntime.ts'
 import { compileReference } from './reference.ts'
 import type { Executable } from './executable.ts'
@@ -38,8 +38,8 @@ export interface CompileOptions {
    * together they then need only as much memory as the uncut model.
    */
   readonly arena?: ArenaKind
-  /** For a plan with XLA: the device, and the masks that the graph draws itself. @internal */
-  readonly device?: Pick<DeviceOptions, 'mirror' | 'masks'>
+  /** For a plan with XLA: the device, and what its program does besides the graph. @internal */
+  readonly device?: Pick<DeviceCompileOptions, 'mirror' | 'masks' | 'rows' | 'isFrozen' | 'updateOf' | 'packs'>
   /** The weights of products that never change, by input name. The backend `onnxruntime` packs them once, and does not read their buffers. */
   readonly weights?: Readonly<Record<string, Float32Array>> | undefined
 }
@@ -56,14 +56,16 @@ export interface DriverOptions extends Pick<CompileOptions, 'weights'> {
  * @throws {BackendError} BACKEND if the backend rejects the graph, or if oneDNN is requested but not installed
  */
 export async function compile(graph: Graph, options: CompileOptions): Promise<Executable> {
-  const { batchSize, plan, precision = 'float32', intraOpThreads = 1, arena = 'own', weights } = options
+  const { batchSize, plan, intraOpThreads = 1, arena = 'own', weights } = options
   if (plan?.driver === 'xla' && options.device) {
     const { compileForDevice } = await import('./device/compile-for-device.ts')
-    const compileForCpu = (checked: Graph, rows: number) => compile(checked, { batchSize: rows, driver: 'auto' })
-    return closedWithRun(compileForDevice(graph, { ...options.device, batchSize, precision: plan.precision, compileForCpu }))
+    const compileForCpu = (checked: Graph, rows: number, threads: number) =>
+      compile(checked, { batchSize: rows, driver: 'auto', intraOpThreads: threads })
+    const { precision, recompute } = plan
+    return closedWithRun(compileForDevice(graph, { ...options.device, batchSize, precision, recompute, compileForCpu }))
   }
   const bound = bindBatch(graph, batchSize)
-  const chosen = plan ?? { ...(await planOf(graph, options)), precision }
+  const chosen = plan ?? { ...(await planOf(graph, options)), precision: options.precision ?? 'float32' }
   return closedWithRun(await compileFor(chosen, bound, { intraOpThreads, arena, weights }))
 }
 
@@ -74,7 +76,7 @@ function compileFor(plan: Plan, bound: Graph, options: DriverOptions): Executabl
     case 'reference':
       return compileReference(bound)
     case 'onednn':
-      return compilePartitioned(bound, { ...options, ...plan })
+      return compilePartitioned(bound, { ...options, ...plan, precision: plan.precision === 'bfloat16' ? 'bfloat16' : 'float32' })
     case 'onnxruntime':
       return compileOnnxRuntime(bound, options)
     case 'xla':

@@ -106,8 +106,13 @@ export const trainSpec = {
   device: { doc: 'Processor that computes the network', default: 'cpu', words: ['cpu', 'gpu'] },
   precision: {
     doc: 'Number format in which large products and convolutions read their operands',
-    default: 'float32',
-    words: ['float32', 'bfloat16'],
+    default: 'float32; on a GPU, bfloat16 for images and Transformer models, and otherwise tf32',
+    words: ['float32', 'tf32', 'bfloat16'],
+  },
+  recompute: {
+    doc: 'On a GPU, computes the activations again in the backward pass, which saves most of their memory and takes about a third longer',
+    default: 'if they may not fit into the GPU',
+    kind: 'flag',
   },
   costs: { doc: 'Times of computations on `virtual`', default: 'fixed', words: ['fixed', 'measured'], kind: 'object' },
   intraOpThreads: {

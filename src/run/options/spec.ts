@@ -158,16 +158,21 @@ export interface TrainSpec extends SpreadOptions, TrainSettings {
   /** Another name for `driver`. */
   readonly backend?: 'auto' | 'measured' | 'onnxruntime' | 'onednn'
   /**
-   * Processor that computes the network. `gpu` is experimental, and needs XLA's plugin; each worker uses one GPU.
+   * Processor that computes the network. `gpu` needs `tutti install gpu`; each worker uses one GPU.
    * @default cpu
    */
   readonly device?: 'cpu' | 'gpu'
   /**
    * Number format in which large products and convolutions read their operands. On the CPU, `bfloat16` needs oneDNN and a processor that supports it.
-   * Parameters, gradients and sums stay float32.
-   * @default float32
+   * Only a GPU has `tf32`; the CPU then uses `float32`. Parameters, gradients and sums stay float32.
+   * @default float32; on a GPU, bfloat16 for images and Transformer models, and otherwise tf32
    */
-  readonly precision?: 'float32' | 'bfloat16'
+  readonly precision?: 'float32' | 'tf32' | 'bfloat16'
+  /**
+   * On a GPU, computes the activations again in the backward pass, which saves most of their memory and takes about a third longer.
+   * @default if they may not fit into the GPU
+   */
+  readonly recompute?: boolean
   /**
    * Times of computations on `virtual`. `fixed` times are the same in every run. `measured` times are those of this machine, as in `plan`.
    * The record keeps them as `config.options.costs`; pass that table to repeat the run.

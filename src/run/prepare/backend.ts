@@ -4,7 +4,7 @@ import { sparseRows } from '../../nn/graph/transforms/sparse-rows.ts'
 import { modelFromJSON } from '../../nn/model.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import { backendByTable, choosePlan } from '../../nn/runtime/choice/choose-plan.ts'
-import { type DriverPlan, isDriverPlan } from '../../nn/runtime/choice/driver-plan.ts'
+import { type DriverPlan, isDriverPlan, type Precision } from '../../nn/runtime/choice/driver-plan.ts'
 import { findLibrary, hasLibrary } from '../../nn/runtime/onednn/library.ts'
 import { rankBatchSize } from '../../engine/buffers/buffers.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
@@ -12,12 +12,13 @@ import type { TrainJob } from '../../engine/job/job.ts'
 import type { Spread } from '../launch/spread.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { present } from '../../base/present.ts'
 import { warn } from '../../base/warn.ts'
 import { flopsPerSample } from '../../nn/summary.ts'
-import type { Graph } from '../../nn/graph/graph.ts'
+import type { Graph, Node } from '../../nn/graph/graph.ts'
 import { isLargeAndSplit } from '../launch/backend-bytes.ts'
 
-type BackendOptions = Pick<TrainSpec, 'driver' | 'backend' | 'precision' | 'device'>
+type BackendOptions = Pick<TrainSpec, 'driver' | 'backend' | 'precision' | 'device' | 'recompute'>
 
 /** The backend starts all its threads, even idle ones. No machine has more cores than this. */
 const maxIntraOpThreads = 1024
@@ -38,8 +39,9 @@ function requestedBackend({ driver, backend = driver ?? 'auto' }: BackendOptions
 }
 
 /** The backend that the user requested. `auto` and `measured` are ONNX Runtime until {@link withFastestBackend} replaces it. */
-export function initialBackend(options: BackendOptions): DriverPlan {
-  if (options.device === 'gpu') return { driver: 'xla', ...(options.precision === 'bfloat16' && { precision: options.precision }) }
+export function initialBackend(options: BackendOptions, graph: Graph): DriverPlan {
+  const { device, precision, recompute } = options
+  if (device === 'gpu') return { driver: 'xla', precision: precision ?? precisionOnGpu(graph), ...present({ recompute }) }
   const driver = requestedBackend(options)
   if (options.precision === 'bfloat16' && driver === 'onnxruntime')
     throw new ConfigError('train: precision bfloat16 needs oneDNN — expected driver auto or onednn, got onnxruntime')
@@ -50,14 +52,28 @@ export function initialBackend(options: BackendOptions): DriverPlan {
   return { driver }
 }
 
+/**
+ * Convolutions and attention gain the most from bfloat16, and their inputs are pixels or tokens. The numbers of a table need more than its
+ * 8 bits, and their small networks would not be faster.
+ */
+function precisionOnGpu({ nodes }: Graph): Precision {
+  const isOfImages = (node: Node): boolean => node.op === 'conv' && node.shape.slice(2).filter((extent) => extent !== 1).length > 1
+  const hasTokens = nodes.some(({ op }) => op === 'embedding')
+  const hasAttention = nodes.some(({ op, shape }) => op === 'softmax' && shape.length > 3)
+  return nodes.some(isOfImages) || (hasTokens && hasAttention) ? 'bfloat16' : 'tf32'
+}
+
 /** Settles the backend and its precision, once for all workers. A resumed run keeps both, because others would round differently. */
 export async function withFastestBackend(options: BackendOptions, job: TrainJob, workers: number): Promise<TrainJob> {
   const resume = job.checkpoint?.resume
   const saved = resume === undefined ? undefined : readManifest(resume).state.driverPlan
   const { precision: savedPrecision, ...kept } = isDriverPlan(saved) ? saved : { driver: undefined, precision: undefined }
   const driver = requestedBackend(options)
-  const { precision = driver === 'onnxruntime' ? undefined : savedPrecision } = options
-  if (options.device === 'gpu') return { ...job, driverPlan: initialBackend({ ...options, ...(precision && { precision }) }) }
+  if (options.device === 'gpu') {
+    const { precision = kept.driver === 'xla' ? (savedPrecision ?? 'float32') : undefined } = options
+    return { ...job, driverPlan: { ...job.driverPlan, ...present({ precision }) } }
+  }
+  const { precision = driver === 'onnxruntime' || kept.driver === 'xla' ? undefined : savedPrecision } = options
   if (precision === 'bfloat16' && supportsBfloat16()) return { ...job, driverPlan: { driver: 'onednn', precision } }
   if (driver !== 'auto' && driver !== 'measured') return job
   if (kept.driver === 'onnxruntime' || (kept.driver === 'onednn' && hasLibrary())) return { ...job, driverPlan: kept as DriverPlan }

@@ -9,12 +9,16 @@ import { automatic, type TrainSpec } from '../options/spec.ts'
 /** Workers wait for each other while they compile, and while the CPU repeats their first step. In ms. */
 export const deviceTimeoutMs = 900_000
 
-/** The options that a run on the CPU leaves behind when it resumes on a GPU. */
-export const cpuOptions = ['reproducible', 'driver', 'backend', 'intraOpThreads', 'costs']
+/** For each device, the options that a run leaves behind when it resumes there. */
+export const foreignOptions = { cpu: ['recompute'], gpu: ['reproducible', 'driver', 'backend', 'intraOpThreads', 'costs'] }
 
 /** @throws {ConfigError} if an option cannot work on a GPU */
 export function requireFitsDevice(spec: Partial<TrainSpec>): void {
   const { device, reproducible, driver, backend, intraOpThreads = 1, costs, system, workers } = spec
+  if (device !== 'gpu' && spec.recompute)
+    throw new ConfigError(
+      faultText('train: recompute needs a GPU', 'the device gpu', 'cpu', 'leave it out, and save memory with microBatches'),
+    )
   if (device !== 'gpu') return
   const conflicts: [isGiven: boolean, option: string, reason: string][] = [
     [reproducible === true, 'reproducible', 'a GPU may add in another order in each run'],

@@ -19,8 +19,10 @@ import { type CheckpointManifest, readManifest } from '../../engine/checkpoint/c
 import { hasCoresBeside } from '../../engine/exchange/overlap.ts'
 import type { JobRows, PartitionSpec, TrainJob, TrainSettings } from '../../engine/job/job.ts'
 import { layoutParameters } from '../../engine/parameters/layout.ts'
+import { passesOverZeros } from '../../engine/parameters/update-rule.ts'
 import { buildContext } from '../../engine/program/build-context.ts'
 import { learningHash } from '../../engine/program/learning-hash.ts'
+import { updatesAtOnce } from '../../engine/program/one-step.ts'
 import type { BuildContext } from '../../engine/program/parts.ts'
 import { programHash } from '../../engine/program/program.ts'
 import { fewRanks } from '../../engine/program/representatives.ts'
@@ -52,7 +54,7 @@ import { rowLength } from '../../data/disk/lazy-tensor.ts'
 /** The assumed speed of a worker on `virtual`, in floating-point operations per second. It only drives the simulated clock. */
 const virtualFlopsPerSecond = 2e10
 
-/** A worker's step with more operations needs no warm-up, because the extra costs of the first one are small beside it. */
+/** A worker's step with more operations needs no warm-up, because the extra costs of the first one are small beside it. On a GPU, the warm-up lets all workers compile at once. */
 const longStepFlops = 2.5e10
 
 /** Everything that is decided before the workers start. */
@@ -151,7 +153,7 @@ function resolveTraining(spec: PreparedSpec, model: Model, firstWorkers?: number
   const options = resolveOptions(system, { ...resumedOptions(system, spec.resume), ...spec.systemOptions })
   const { loss, metric } = objectiveOf(spec, model)
   const recipe = recipeOf(system, spec, options, firstWorkers ?? spread.workers)
-  const isLong = (3 * model.flopsPerSample * recipe.globalBatchSize) / spread.workers > longStepFlops
+  const isLong = spec.device !== 'gpu' && (3 * model.flopsPerSample * recipe.globalBatchSize) / spread.workers > longStepFlops
   const settings = { ...withDefaults<TrainSettings>(trainSettings, spec), ...(isLong && { warmUpSteps: spec.warmUpSteps ?? 0 }) }
   return { spec, system, options, spread, model, loss, metric, recipe, settings, seed: spec.seed ?? 1 }
 }
@@ -263,7 +265,13 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
   const buckets = built.buckets ?? [[...context.backwardOrder, ...ownParameters.map(({ name }) => name)]]
   const layout = layoutParameters([...model.parameters, ...ownParameters], buckets)
   const isOnGpu = spec.device === 'gpu'
-  const program = { ...spellOut(built, context.graph, settings.microBatches), ...(isOnGpu && ({ hasDenseTables: true } as const)) }
+  const spelled = spellOut(built, context.graph, settings.microBatches)
+  // A device updates single rows only within the program that has computed their gradients.
+  const updatesRows = isOnGpu && updatesAtOnce(spelled, workers) && settings.microBatches === 1
+  const sparse = layout.ranges.filter(
+    (range) => updatesRows && context.tables.includes(range.name) && passesOverZeros(recipe.optimizer, range),
+  )
+  const program = isOnGpu ? { ...spelled, sparseTables: sparse.map(({ name }) => name) } : spelled
   // Each device has its own replica, and updates all of it.
   const isInStep = !isOnGpu && learnsInStep(program, recipe.optimizer, workers)
   const isReal = spread.fabric !== 'virtual' && spec.network === undefined
@@ -287,7 +295,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     sumsBeside: !isOneMachine || hasCoresBeside(workers, intraOpThreads),
     sharesReplica: isOneMachine && isInStep,
     ...(sumPlan && { sumPlan, layout: withTablesFirst(layout, sumPlan) }),
-    driverPlan: initialBackend(spec),
+    driverPlan: initialBackend(spec, model.graph),
     ...(checkpoint && { checkpoint }),
   } satisfies Partial<TrainJob>
 }

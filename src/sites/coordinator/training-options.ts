@@ -23,6 +23,7 @@ const foreignOptions = [
     'backend',
     'device',
     'precision',
+    'recompute',
     'costs',
     'microBatches',
     'lastBatch',

@@ -1,4 +1,4 @@
-import { cpuOptions } from '../../../run/prepare/device.ts'
+import { foreignOptions } from '../../../run/prepare/device.ts'
 import { join, resolve } from 'node:path'
 import type { RunEvent } from '../../../run/options/events.ts'
 import { defaultSystem } from '../../../systems/default-system.ts'
@@ -293,8 +293,8 @@ const namedSystem = async ({ system = automatic }: RunSettings) => (system === a
 async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSettings & GroupFlags> {
   const from = flags.resume ?? flags.standby
   const recalled = from === undefined ? {} : recallSettings(from)
-  const resumed: RunSettings =
-    flags.device === 'gpu' ? Object.fromEntries(Object.entries(recalled).filter(([name]) => !cpuOptions.includes(name))) : recalled
+  const foreign = flags.device === 'cpu' || flags.device === 'gpu' ? foreignOptions[flags.device] : []
+  const resumed: RunSettings = Object.fromEntries(Object.entries(recalled).filter(([name]) => !foreign.includes(name)))
   const fromFile = flags.config === undefined ? {} : await readSettings(flags.config, runOptions, output)
   const given = [fromFile, settingsOf(flags, runOptions)]
   const merged = { ...given.reduce<RunSettings>(settingsOver, resumed), ...present({ group: flags.group, epsilon: flags.epsilon }) }

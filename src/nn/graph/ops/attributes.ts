@@ -118,6 +118,7 @@ export interface OpAttributes {
   readonly modulo: { readonly divisor: number }
   readonly embedding: NoAttributes
   readonly embeddingGradient: { readonly rows: number }
+  readonly lastUses: { readonly rows: number }
   readonly layerNorm: { readonly epsilon: number }
   readonly layerNormGradient: { readonly epsilon: number }
   readonly layerNormGainGradient: { readonly epsilon: number }

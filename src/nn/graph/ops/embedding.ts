@@ -70,3 +70,22 @@ export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
     return result
   },
 }
+
+/** Input: int32 indices `[…]` from 0 to rows − 1. Value: for each, the position of the last equal one, as if the indices were one list. */
+export const lastUses: OpRule<OpAttributes['lastUses']> = {
+  arity: [1, 1],
+  infer([indices], _, { layer }) {
+    requireIndices(indices, layer)
+    return { shape: indices.shape, dtype: 'int32' }
+  },
+  lower({ emit, constant, integers, reshape, inputs: [indices], type, attrs }) {
+    const count = elementCount(type.shape.map(Number))
+    const whole = (value: number): string => constant([value], [], 'int32')
+    const [zeros, positions] = [emit('Expand', [whole(0), integers([attrs.rows])]), emit('Range', [0, count, 1].map(whole))]
+    return emit('Gather', [emit('ScatterElements', [zeros, reshape(indices, [count]), positions]), indices])
+  },
+  evaluate({ inputs: [indices] }) {
+    const last = new Map(Array.from(indices.data, (row, position) => [row, position]))
+    return indices.data.map((row) => last.get(row)!)
+  },
+}

@@ -23,7 +23,7 @@ import { constant, equals, toFloat, toInt } from './constant.ts'
 import { conv, convFilterGradient, convInputGradient } from './conv.ts'
 import { ctc, ctcGradient } from './ctc.ts'
 import { add, div, fill, mul, pow, scale, sub } from './elementwise.ts'
-import { embedding, embeddingGradient } from './embedding.ts'
+import { embedding, embeddingGradient, lastUses } from './embedding.ts'
 import { gru } from './gru.ts'
 import { gruGates, gruGradient, gruRecurrentGradient, gruStateGradient } from './gru-gradient.ts'
 import { addAlong, takeAlong, topPositions } from './indexing.ts'
@@ -153,6 +153,7 @@ export const ops = {
   modulo,
   embedding,
   embeddingGradient,
+  lastUses,
   layerNorm,
   layerNormGradient,
   layerNormGainGradient,

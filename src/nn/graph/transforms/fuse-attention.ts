@@ -18,10 +18,31 @@ export function fuseAttention(graph: Graph): Graph {
 }
 
 function fused(mixed: NodeOf<'batchMatmul'>, nodes: Nodes, graph: Graph, newId: () => string): Node[] | undefined {
+  const parts = attentionParts(mixed, nodes, graph, longSequence)
+  if (parts === undefined) return undefined
+  const { scores, causal } = parts
+  const [q, k] = scores.inputs
+  const bias = biasNodes(parts, newId)
+  const scaled: Node = { ...mixed, id: newId(), op: 'scale', inputs: [q], attrs: { factor: scores.attrs.factor } }
+  const inputs = [scaled.id, k, mixed.inputs[1], ...bias.map(({ id }) => id)]
+  return [scaled, ...bias, { ...mixed, op: 'attention', inputs, attrs: { causal } }]
+}
+
+/** The nodes of an attention that the operator `attention` can replace. */
+export interface AttentionParts {
+  /** The product of the queries and the keys. */
+  readonly scores: NodeOf<'batchMatmul'>
+  readonly weights: Node
+  readonly causal: boolean
+  readonly keyMask: Node | undefined
+}
+
+/** @param mixed - The product of the weights and the values @param shortest - The least number of queries and of keys */
+export function attentionParts(mixed: NodeOf<'batchMatmul'>, nodes: Nodes, graph: Graph, shortest: number): AttentionParts | undefined {
   const weights = nodes.get(mixed.inputs[0])
   if (weights?.op !== 'softmax' || mixed.attrs.transposeA || mixed.attrs.transposeB || mixed.attrs.factor !== 1) return undefined
-  if (!weights.shape.slice(-2).every((length) => Number(length) >= longSequence)) return undefined
-  const bias: Node[] = []
+  if (!weights.shape.slice(-2).every((length) => Number(length) >= shortest)) return undefined
+  let keyMask: Node | undefined
   let causal = false
   let scores = nodes.get(weights.inputs[0])
   if (scores?.op === 'causalMask' && scores.attrs.window >= Number(scores.shape.at(-1))) {
@@ -29,25 +50,31 @@ function fused(mixed: NodeOf<'batchMatmul'>, nodes: Nodes, graph: Graph, newId: 
     scores = nodes.get(scores.inputs[0])
   }
   for (; scores?.op === 'add'; scores = nodes.get(scores.inputs[0])) {
-    const [mask, shape] = [nodes.get(scores.inputs[1]), weights.shape.with(-2, 1)]
-    if (isCausal(mask, nodes) && mask?.shape.every((length) => length === shape.at(-1))) causal = true
-    else if (!isMask(mask) || mask.shape.at(-2) !== 1 || bias.length > 0) return undefined
-    else bias.push({ ...mixed, id: newId(), op: 'broadcastTo', inputs: [mask.id], attrs: { shape }, shape })
+    const mask = nodes.get(scores.inputs[1])
+    if (isCausal(mask, nodes) && mask?.shape.every((length) => length === weights.shape.at(-1))) causal = true
+    else if (!isMask(mask) || mask.shape.at(-2) !== 1 || keyMask) return undefined
+    else keyMask = mask
   }
   if (scores?.op !== 'batchMatmul' || scores.attrs.transposeA || !scores.attrs.transposeB) return undefined
-  const [q, k] = scores.inputs
-  if (valueTypes(graph).get(q)?.shape.join() !== mixed.shape.join()) return undefined
-  const scaled: Node = { ...mixed, id: newId(), op: 'scale', inputs: [q], attrs: { factor: scores.attrs.factor } }
-  const inputs = [scaled.id, k, mixed.inputs[1], ...bias.map(({ id }) => id)]
-  return [scaled, ...bias, { ...mixed, op: 'attention', inputs, attrs: { causal } }]
+  return valueTypes(graph).get(scores.inputs[0])?.shape.join() === mixed.shape.join() ? { scores, weights, causal, keyMask } : undefined
+}
+
+/** The node that repeats the mask of the keys for each head, if there is a mask. */
+export function biasNodes({ weights, keyMask }: AttentionParts, newId: () => string): Node[] {
+  const shape = weights.shape.with(-2, 1)
+  return keyMask ? [{ ...weights, id: newId(), op: 'broadcastTo', inputs: [keyMask.id], attrs: { shape }, shape }] : []
 }
 
 const isMask = (node: Node | undefined): node is NodeOf<'scale'> => node?.op === 'scale' && node.attrs.factor === hiddenScore
 
-/** Whether a node is the result of `causalBias`, or its start. */
+/** Whether a node is the result of `causalBias`, a constant with the same values, or the start of either. */
 function isCausal(node: Node | undefined, nodes: Nodes): boolean {
   const inner = nodes.get(node?.inputs[0] ?? '')
   if (node?.op === 'slice') return node.attrs.start === 0 && isCausal(inner, nodes)
+  if (node?.op === 'constant' && node.shape.length === 2) {
+    const keys = Number(node.shape[1])
+    return node.attrs.values.every((value, at) => value === (at % keys > Math.floor(at / keys) ? hiddenScore : 0))
+  }
   if (!isMask(node) || inner?.op !== 'clip' || inner.attrs.min !== 0 || inner.attrs.max !== 1) return false
   const ahead = nodes.get(inner.inputs[0])
   const isPositions = (each: Node | undefined, dim: number): boolean =>

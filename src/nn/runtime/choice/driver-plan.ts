@@ -9,16 +9,24 @@ export interface DriverPlan {
   readonly products?: Products
   /** With oneDNN and XLA, the format of the operands of large products and convolutions (default: `float32`). */
   readonly precision?: Precision
+  /** With XLA, whether the backward pass computes the activations again (default: if they may not fit into the GPU). */
+  readonly recompute?: boolean
 }
 
 /** The backends of the CPU. */
 export type CpuDriver = Exclude<DriverPlan['driver'], 'xla'>
 
-/** Number formats. With `bfloat16`, operands are rounded to 8 significant bits, but their products are still summed and stored in float32. */
-export const precisions = ['float32', 'bfloat16'] as const
+/**
+ * Number formats. Operands are rounded to 11 significant bits with `tf32`, which only a GPU has, and to 8 with `bfloat16`. Their products
+ * are still summed in float32. With `bfloat16`, a GPU also stores activations and frozen weights in that format.
+ */
+export const precisions = ['float32', 'tf32', 'bfloat16'] as const
 
 /** Name of a number format. */
 export type Precision = (typeof precisions)[number]
+
+/** The number formats of the CPU. */
+export type CpuPrecision = Exclude<Precision, 'tf32'>
 
 /** Formulations by product key. */
 export type Products = Readonly<Record<string, Formulation>>

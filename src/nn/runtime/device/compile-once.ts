@@ -6,30 +6,56 @@ import { join } from 'node:path'
 import { MemoryError } from '../../../base/errors.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import { cacheFolder } from '../../../base/files/search-path.ts'
+import { packageVersion } from '../../../base/files/versions.ts'
 import { koffi } from '../../../base/memory/koffi.ts'
+import { xlaFlags } from './compile-options.ts'
 import type { Device, Loaded } from './device.ts'
 
 /** The programs that were unused for the longest time are deleted above this size. */
 const mostBytes = 2 ** 30
 const exclusiveLock = 2
 
+export interface Compiled {
+  readonly loaded: Loaded
+  /** The file for facts about exactly this machine code, such as the result of its check. Undefined without a cache. */
+  readonly notes: string | undefined
+}
+
 /** @param onCompile - Called if the program is not in the cache */
-export function compileOnce(device: Device, code: string, onCompile: () => void): Loaded {
+export function compileOnce(device: Device, code: string, onCompile: () => void): Compiled {
   const folder = join(cacheFolder(), 'xla')
-  const file = join(folder, keyOf(device, code))
+  const file = join(folder, hashOf(JSON.stringify(machineOf(device)), code))
+  const notesOf = (bytes: Uint8Array): string => join(folder, hashOf(packageVersion() + file, bytes))
   using _lock = optional(() => locked(folder, `${file}.lock`))
   const known = optional(() => {
-    utimesSync(file, new Date(), new Date())
-    return device.load(readFileSync(file))
+    const bytes = readUsed(file)
+    return { loaded: device.load(bytes), notes: notesOf(bytes) }
   })
   if (known !== undefined) return known
   onCompile()
   const loaded = device.compile(code)
-  optional(() => {
-    replaceFile(file, device.serialise(loaded))
+  const notes = optional(() => {
+    const bytes = device.serialise(loaded)
+    replaceFile(file, bytes)
     removeOldest(folder)
+    return notesOf(bytes)
   })
-  return loaded
+  return { loaded, notes }
+}
+
+/** Finds a fact about a program only once. A failure is not kept. */
+export async function notedOnce<Fact>({ notes }: Compiled, find: () => Promise<Fact>, isLasting: (fact: Fact) => boolean): Promise<Fact> {
+  if (notes === undefined) return find()
+  const known = optional(() => JSON.parse(readUsed(notes).toString()) as Fact)
+  if (known !== undefined) return known
+  const fact = await find()
+  if (isLasting(fact)) optional(() => replaceFile(notes, Buffer.from(JSON.stringify(fact))))
+  return fact
+}
+
+function readUsed(file: string): Buffer {
+  utimesSync(file, new Date(), new Date())
+  return readFileSync(file)
 }
 
 /** A cache that cannot be read or written only costs time. */
@@ -42,11 +68,15 @@ function optional<Result>(work: () => Result): Result | undefined {
   }
 }
 
-function keyOf({ plugin, name }: Device, code: string): string {
+/** Everything besides the program that decides its machine code. */
+function machineOf({ plugin, name }: Device): unknown[] {
   const { size, mtimeMs } = statSync(plugin.file)
-  const machine = [plugin.file, size, mtimeMs, plugin.isCuda ? name : cpus()[0]?.model, process.env['XLA_FLAGS']]
-  return createHash('sha256').update(JSON.stringify(machine)).update(code).digest('hex').slice(0, 32)
+  const processor = plugin.isCuda ? [name] : cpus()[0]?.model
+  return [plugin.file, size, mtimeMs, processor, xlaFlags(plugin.isCuda), process.env['XLA_FLAGS']]
 }
+
+const hashOf = (head: string, body: string | Uint8Array): string =>
+  createHash('sha256').update(head).update(body).digest('hex').slice(0, 32)
 
 /** The system releases the lock if its process ends. */
 function locked(folder: string, file: string): Disposable {

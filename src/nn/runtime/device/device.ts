@@ -2,9 +2,10 @@
  * One device of a plugin. Its calls return before the device has finished, and only a download waits. So a failure may appear later than
  * the call that has caused it.
  */
-import type { NumericArray } from '../../../base/memory/dtype.ts'
+import type { NumericArray, U8 } from '../../../base/memory/dtype.ts'
 import { koffi } from '../../../base/memory/koffi.ts'
-import { type Field, type Plugin, struct, text, textAt } from './pjrt.ts'
+import { compileOptions } from './compile-options.ts'
+import { type Field, namedValues, type Plugin, struct, text, textAt } from './pjrt.ts'
 
 /** A flat array in the memory of a device. It never changes. */
 export type DeviceArray = bigint
@@ -12,16 +13,13 @@ export type DeviceArray = bigint
 /** A compiled program on one device. */
 export type Loaded = bigint
 
-const elementTypes = { int32: 4, float32: 11 }
+/** An array of the host that a device can hold. */
+export type HostArray = NumericArray | U8
+
+const elementTypeOf = (array: HostArray): number => (array instanceof Float32Array ? 11 : array instanceof Int32Array ? 4 : 6)
 /** The plugin copies the host's array before the call returns. Otherwise the next batch could overwrite it during the transfer. */
 const readOnlyDuringCall = 0
-
-/** A CompileOptionsProto for one replica and one partition. Both numbers are below 128, so they need one byte. */
-export function compileOptions(id: number, hardwareId: number): Field[] {
-  const assignment = [0x08, 1, 0x10, 1, 0x1a, 3, 0x0a, 1, id]
-  const build = [0x08, hardwareId, 0x20, 1, 0x28, 1, 0x4a, assignment.length, ...assignment]
-  return [Uint8Array.of(0x1a, build.length, ...build), build.length + 2]
-}
+const executeOptions = BigUint64Array.from(struct(...new Array<number>(12).fill(0)) as number[], BigInt)
 
 export const programOf = (code: string): Field => struct(...text(code), ...text('mlir'))
 
@@ -31,6 +29,8 @@ export class Device {
   readonly name: string
   /** The number of the GPU, as in `nvidia-smi` unless `CUDA_VISIBLE_DEVICES` is set. */
   readonly hardwareId: number
+  /** The compute capability, such as 9 for an H200. It is 0 for a software device. */
+  readonly capability: number
   readonly #client: bigint
   readonly #device: bigint
   readonly #options: readonly Field[]
@@ -41,9 +41,19 @@ export class Device {
     this.plugin = plugin
     this.name = plugin.isCuda ? textAt(kind, length) : 'software device'
     this.hardwareId = Number(plugin.call('hardwareId', device, 0)[1])
+    const [, count, list] = plugin.call('deviceAttributes', description, 0, 0)
+    const capability = namedValues(list, count).get('compute_capability')
+    this.capability = capability ? Number(textAt(...capability)) : 0
     this.#client = client
     this.#device = device
-    this.#options = compileOptions(Number(plugin.call('deviceId', description, 0)[1]), this.hardwareId)
+    this.#options = compileOptions(Number(plugin.call('deviceId', description, 0)[1]), this.hardwareId, plugin.isCuda)
+  }
+
+  /** The most bytes that arrays have needed at once in this process, and the most that they can get. Undefined for a software device. */
+  get memory(): { readonly peakBytes: number; readonly limitBytes: number } | undefined {
+    if (!this.plugin.isCuda) return undefined
+    const fields = this.plugin.call('memoryStats', this.#device, ...new Array<number>(19).fill(0))
+    return { peakBytes: Number(fields[2]), limitBytes: Number(fields[8]) }
   }
 
   compile(code: string): Loaded {
@@ -72,36 +82,22 @@ export class Device {
   }
 
   /** The caller frees the results, and also the inputs whose memory they have taken over. */
-  run(loaded: Loaded, inputs: readonly DeviceArray[], numOutputs: number): DeviceArray[] {
-    const outputs = new BigUint64Array(Math.max(1, numOutputs))
-    this.plugin.call('execute', loaded, struct(...new Array<number>(12).fill(0)), [inputs], 1, inputs.length, [outputs], 0, 0)
-    return [...outputs.subarray(0, numOutputs)]
+  run(loaded: Loaded, inputs: BigUint64Array, outputs: BigUint64Array): void {
+    this.plugin.call('execute', loaded, executeOptions, [inputs], 1, inputs.length, [outputs], 0, 0)
   }
 
-  upload(from: NumericArray): DeviceArray {
-    const type = elementTypes[from instanceof Int32Array ? 'int32' : 'float32']
-    const fields = this.plugin.call(
-      'upload',
-      this.#client,
-      from,
-      type,
-      [from.length],
-      1,
-      0,
-      0,
-      readOnlyDuringCall,
-      this.#device,
-      0,
-      0,
-      0,
-      0,
-    )
-    this.plugin.wait(fields[11])
-    return fields[12]
+  upload(from: HostArray): DeviceArray {
+    const source = [from, elementTypeOf(from), [from.length], 1, 0, 0, readOnlyDuringCall]
+    const fields = this.plugin.call('upload', this.#client, ...source, this.#device, 0, 0, 0, 0)
+    const [copied, array] = [fields[11], fields[12]]
+    this.plugin.wait(copied)
+    return array
   }
 
-  download(array: DeviceArray, into: NumericArray): void {
-    this.plugin.wait(this.plugin.call('download', array, 0, into, into.byteLength, 0)[4])
+  /** Starts a download. The array may be freed at once. @returns the function that waits for it, which must be called exactly once */
+  download(array: DeviceArray, into: HostArray): () => void {
+    const event = this.plugin.call('download', array, 0, into, into.byteLength, 0)[4]
+    return () => this.plugin.wait(event)
   }
 
   /** Waits until the device has computed an array. */

@@ -2,6 +2,7 @@
 import type { NumericArray } from '../../../base/memory/dtype.ts'
 import { note } from '../../../base/warn.ts'
 import { thisWorker } from '../../../data/splits/this-worker.ts'
+import { parameterPrefix } from '../../graph/graph.ts'
 import type { CompileOptions } from '../compile.ts'
 import type { Bound, Buffers, Executable } from '../executable.ts'
 import { Mirror } from './mirror.ts'
@@ -14,7 +15,10 @@ export async function compileForPredictions(
 ): Promise<Executable> {
   const mirror = new Mirror(openDevice(thisWorker.place ?? { worker: Math.max(0, thisWorker.id) }), thisWorker.id <= 0 ? note : undefined)
   for (const values of parameters) mirror.keep(values)
-  const executable = await compileWith({ plan: { driver: 'xla' }, device: { mirror } })
+  const executable = await compileWith({
+    plan: { driver: 'xla' },
+    device: { mirror, isFrozen: (input) => input.startsWith(parameterPrefix) },
+  })
   function bind(buffers: Buffers): Bound {
     const bound = executable.bind(buffers)
     return {

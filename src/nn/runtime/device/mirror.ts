@@ -2,10 +2,10 @@
  * Knows whether the host or the device has the newest values of each array that a graph is bound to. A *kept* array stays on the device
  * between runs, until the host takes it back. All other inputs are uploaded before each run, and all other outputs are downloaded after it.
  */
-import type { F32, NumericArray } from '../../../base/memory/dtype.ts'
+import type { F32 } from '../../../base/memory/dtype.ts'
 import { closedWithRun } from '../../../base/memory/run-scope.ts'
 import { cached } from '../../cached.ts'
-import type { Device, DeviceArray, Loaded } from './device.ts'
+import type { Device, DeviceArray, HostArray, Loaded } from './device.ts'
 import { DeviceLog } from './device-log.ts'
 import { type Moved, Transfers } from './transfers.ts'
 
@@ -20,11 +20,11 @@ export interface Copy extends Moved {
 }
 
 interface Kept {
-  readonly host: NumericArray
+  readonly host: HostArray
   readonly isPadded: boolean
 }
 
-const overlap = (a: NumericArray, b: NumericArray): boolean =>
+const overlap = (a: HostArray, b: HostArray): boolean =>
   a.buffer === b.buffer && a.byteOffset < b.byteOffset + b.byteLength && b.byteOffset < a.byteOffset + a.byteLength
 
 export class Mirror {
@@ -35,6 +35,10 @@ export class Mirror {
   readonly #transfers: Transfers
   readonly #copies = new Map<ArrayBufferLike, Copy[]>()
   readonly #kept = new Set<Kept>()
+  /** The arrays that two copies share. */
+  readonly #shared = new Set<DeviceArray>()
+  /** The tests of the programs that have run since the host last read a result. */
+  readonly #unverified = new Set<() => void>()
   /** Tests fill the host's copy with NaN while the device is ahead, so that a stale read spoils the result. */
   readonly #spoilsStale = process.env['TUTTI_XLA_SPOIL'] === '1'
 
@@ -51,7 +55,7 @@ export class Mirror {
    * @param isPadded - The views are parameters, each of which begins on a new cache line
    * @returns the function that takes them back, and ends that
    */
-  keep(host: NumericArray, isPadded = false): () => void {
+  keep(host: HostArray, isPadded = false): () => void {
     const kept = { host, isPadded }
     this.#kept.add(kept)
     for (const copy of this.#within(host)) Object.assign(copy, { isKept: true, isPadded })
@@ -63,13 +67,13 @@ export class Mirror {
   }
 
   /** Lets the host read and write an array until the next run. */
-  takeBack<View extends NumericArray>(host: View): View {
+  takeBack<View extends HostArray>(host: View): View {
     this.#release(this.#within(host))
     return host
   }
 
   /** Lets the host only read an array. */
-  show(host: NumericArray): void {
+  show(host: HostArray): void {
     this.#download(this.#within(host))
   }
 
@@ -83,44 +87,78 @@ export class Mirror {
     }
   }
 
-  /** Copies an array without a transfer. */
-  copy(from: F32, into: F32): void {
-    this.run(this.#transfers.copying(from), [this.copyOf(from)], [this.copyOf(into)])
+  /** Starts to download the present value of a kept number. @returns the function that waits for it, which must be called exactly once */
+  readLater(copy: Copy): () => number {
+    const value = new Float32Array(1)
+    const wait = this.device.download(this.#arraysOf([copy])[0], value)
+    this.log.bytes.downloaded += value.byteLength
+    return () => {
+      wait()
+      if (!Number.isFinite(value[0])) this.#verify()
+      return value[0]
+    }
   }
 
-  copyOf(host: NumericArray): Copy {
+  /** Copies a kept array to another one. They share their memory on the device, so no program may take it over. */
+  copy(from: F32, into: F32): void {
+    const target = this.copyOf(into)
+    this.#release(target.overlapping)
+    this.#drop(target)
+    const [array] = this.#arraysOf([this.copyOf(from)])
+    this.#shared.add(array)
+    this.#setNewer(target, array)
+  }
+
+  /** Forgets the views of arrays that are not bound any more, without a download. */
+  forget(hosts: readonly HostArray[]): void {
+    for (const host of hosts) {
+      for (const copy of this.#within(host)) this.#drop(copy)
+      this.#copies.delete(host.buffer)
+    }
+  }
+
+  /** @param isNarrow - The device holds it as bfloat16 */
+  copyOf(host: HostArray, isNarrow = false): Copy {
     const overlapping = this.#within(host)
-    const known = overlapping.find((copy) => copy.host.byteOffset === host.byteOffset && copy.host.length === host.length)
+    const isSame = ({ byteOffset, length }: HostArray): boolean => byteOffset === host.byteOffset && length === host.length
+    const known = overlapping.find((copy) => isSame(copy.host) && copy.isNarrow === isNarrow)
     if (known) return known
     const kept = [...this.#kept].find((each) => overlap(each.host, host))
-    const copy = { host, array: undefined, isKept: kept !== undefined, isPadded: kept?.isPadded === true, isAhead: false, overlapping }
+    const state = { array: undefined, isKept: kept !== undefined, isPadded: kept?.isPadded === true, isAhead: false }
+    const copy = { host, isNarrow, overlapping, ...state }
     for (const other of overlapping) other.overlapping.push(copy)
     cached(this.#copies, host.buffer, () => []).push(copy)
     return copy
   }
 
-  /** The newest values of some copies on the device. */
-  arraysOf(copies: readonly Copy[]): DeviceArray[] {
-    const missing = [...new Set(copies)].filter(({ array }) => array === undefined)
-    this.#download(missing.flatMap(({ overlapping }) => overlapping))
-    this.#transfers.upload(missing)
-    return copies.map(({ array }) => array!)
+  /**
+   * Prepares the runs of a program on some copies.
+   * @param verify - Throws if the results of the runs so far are not valid. It is called before the host reads any result
+   */
+  bind(program: Loaded, read: readonly Copy[], written: readonly Copy[], verify?: () => void): () => void {
+    const [inputs, results] = [new BigUint64Array(read.length), new BigUint64Array(written.length)]
+    const needed = new Set(read)
+    const replaced = written.filter((copy) => !needed.has(copy))
+    const all = [...read, ...replaced]
+    return () => {
+      inputs.set(this.#arraysOf(read))
+      for (const { overlapping } of written) if (overlapping.length > 0) this.#download(overlapping)
+      // The old results are freed first, so that they and the new ones do not need memory at the same time.
+      for (const copy of replaced) this.#drop(copy)
+      this.device.run(program, inputs, results)
+      for (const [at, copy] of written.entries()) {
+        for (const other of copy.overlapping) this.#drop(other)
+        this.#drop(copy)
+        this.#setNewer(copy, results[at])
+      }
+      if (verify) this.#unverified.add(verify)
+      this.#release(all.filter(({ isKept }) => !isKept))
+    }
   }
 
-  run(program: Loaded, read: readonly Copy[], written: readonly Copy[]): void {
-    const inputs = this.arraysOf(read)
-    const outdated = written.flatMap(({ overlapping }) => overlapping)
-    this.#download(outdated)
-    // The old results are freed first, so that they and the new ones do not need memory at the same time.
-    const needed = new Set(read)
-    for (const copy of written) if (!needed.has(copy)) this.#drop(copy)
-    const results = this.device.run(program, inputs, written.length)
-    for (const copy of [...outdated, ...written]) this.#drop(copy)
-    for (const [at, copy] of written.entries()) {
-      Object.assign(copy, { array: results[at], isAhead: true })
-      if (this.#spoilsStale) copy.host.fill(Number.NaN)
-    }
-    this.#release([...read, ...written].filter(({ isKept }) => !isKept))
+  /** Uploads the copies that the device lacks, and waits until it has the newest values of all. */
+  finish(copies: readonly Copy[]): void {
+    for (const array of this.#arraysOf(copies)) this.device.finish(array)
   }
 
   /** Frees all arrays on the device, without a download. */
@@ -129,23 +167,48 @@ export class Mirror {
     this.#transfers.close()
   }
 
-  #within(host: NumericArray): Copy[] {
+  #within(host: HostArray): Copy[] {
     return this.#copies.get(host.buffer)?.filter((copy) => overlap(copy.host, host)) ?? []
   }
 
+  #arraysOf(copies: readonly Copy[]): DeviceArray[] {
+    const missing = [...new Set(copies.filter(({ array }) => array === undefined))]
+    this.#download(missing.flatMap(({ overlapping }) => overlapping))
+    this.#transfers.upload(missing)
+    return copies.map(({ array }) => array!)
+  }
+
+  #setNewer(copy: Copy, array: DeviceArray): void {
+    copy.array = array
+    copy.isAhead = true
+    if (this.#spoilsStale) copy.host.fill(Number.NaN)
+  }
+
+  #verify(): void {
+    const tests = [...this.#unverified]
+    this.#unverified.clear()
+    for (const test of tests) test()
+  }
+
   #download(copies: readonly Copy[]): void {
+    if (!copies.some(({ isAhead }) => isAhead)) return
     const ahead = [...new Set(copies.filter(({ isAhead }) => isAhead))]
     this.#transfers.download(ahead)
     for (const copy of ahead) copy.isAhead = false
+    this.#verify()
   }
 
   #release(copies: readonly Copy[]): void {
-    this.#download(copies)
-    for (const copy of copies) this.#drop(copy)
+    try {
+      this.#download(copies)
+    } finally {
+      // After a failure, the next run must upload its own inputs.
+      for (const copy of copies) if (!copy.isAhead) this.#drop(copy)
+    }
   }
 
   #drop(copy: Copy): void {
-    if (copy.array !== undefined) this.device.free(copy.array)
+    if (copy.array !== undefined && !this.#shared.delete(copy.array)) this.device.free(copy.array)
     copy.array = undefined
     copy.isAhead = false
   }

@@ -3,11 +3,13 @@
  * pointer to extensions, and writes its results into that struct.
  * @see OpenXLA, pjrt_c_api.h
  */
-import { BackendError, MemoryError, messageOf } from '../../../base/errors.ts'
+import { BackendError, messageOf } from '../../../base/errors.ts'
 import { keepLoaded } from '../../../base/memory/keep-loaded.ts'
 import { koffi, requireKoffi } from '../../../base/memory/koffi.ts'
 import { tellNativeCode } from '../../../base/memory/native-environment.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
+import { upTo } from '../../../base/up-to.ts'
+import { deviceFault } from './device-fault.ts'
 import { installPlugin, loadNvidiaLibraries } from './find-plugin.ts'
 
 /** The position of each function in the table of the plugin. */
@@ -24,9 +26,11 @@ const entries = {
   compile: 20,
   upload: 22,
   deviceId: 23,
+  deviceAttributes: 25,
   deviceKind: 26,
   describeDevice: 29,
   hardwareId: 31,
+  memoryStats: 34,
   destroyExecutable: 40,
   serialise: 49,
   unload: 50,
@@ -43,13 +47,15 @@ const entries = {
 
 /** The table begins with its size, its extensions, and a struct of three words that ends with the version. */
 const headWords = 5
-/** The minor versions of interface 0 whose structs have the layouts that this folder uses. */
-const versions = { oldest: 81, newest: 122 }
+/** The oldest minor version of interface 0 that has all these functions. Only a new major version may change a struct. */
+const oldestVersion = 81
 /** Later versions add fields at the end of a struct, for which 0 is the default. */
 const spareWords = 12
 const outOfMemory = 8
+/** The words for the struct of one call and its lists. */
+const scratchWords = 1024
 
-/** A number, or memory whose address is stored. A list becomes an array of words. */
+/** A number, or memory whose address is stored. A short list becomes an array of words. */
 export type Field = number | bigint | ArrayBufferView | readonly Field[]
 
 export const struct = (...fields: readonly Field[]): Field[] => [
@@ -81,22 +87,33 @@ export function options(values: Readonly<Record<string, OptionValue>>): Field[] 
   return [list.flat(), list.length]
 }
 
+/** Reads named values: for each name, the word of its value and its length. */
+export function namedValues(list: bigint, count: bigint): Map<string, readonly [bigint, bigint]> {
+  const words = count === 0n ? [] : wordsAt(list, valueWords * Number(count))
+  const values = upTo(Number(count)).map((at) => words.slice(valueWords * at + 2, valueWords * (at + 1)))
+  return new Map(values.map(([name, length, , value, size]) => [textAt(name, length), [value, size]]))
+}
+
 export class Plugin {
   readonly file: string
   /** The version of the interface, such as `0.122`. */
   readonly version: string
   /** Whether it is NVIDIA's plugin. Otherwise it computes on the CPU. */
   readonly isCuda: boolean
-  readonly #functions: Readonly<Record<keyof typeof entries, (fields: BigUint64Array) => bigint | null>>
+  readonly #scratch = new BigUint64Array(scratchWords)
+  readonly #results = this.#scratch.subarray(2)
+  readonly #scratchAddress: bigint
+  readonly #functions: Readonly<Record<keyof typeof entries, (fields: bigint) => bigint | null>>
 
   /** @throws {BackendError} BACKEND if the file is no plugin, or has an unknown version */
   constructor(file: string) {
     const table = tableOf(file)
     const [major, minor] = new Int32Array(BigUint64Array.from(wordsAt(table, headWords).slice(-1)).buffer)
+    this.#scratchAddress = koffi.address(this.#scratch)
     this.file = file
     this.version = `${major}.${minor}`
-    if (major !== 0 || minor < versions.oldest || minor > versions.newest) {
-      const expected = `version 0.${versions.oldest} to 0.${versions.newest}`
+    if (major !== 0 || minor < oldestVersion) {
+      const expected = `version 0.${oldestVersion} or a later 0.x`
       throw new BackendError(faultText(`gpu: ${file} has an unknown interface`, expected, this.version, installPlugin))
     }
     const addresses = wordsAt(table, headWords + Math.max(...Object.values(entries)) + 1).slice(headWords)
@@ -106,23 +123,22 @@ export class Plugin {
     ) as never
     this.call('initialise')
     const [list, count] = this.call('attributes', 0, 0)
-    const words = count === 0n ? [] : wordsAt(list, valueWords * Number(count))
-    this.isCuda = words.some((name, at) => at % valueWords === 2 && textAt(name, words[at + 1]) === 'cuda_version')
+    this.isCuda = namedValues(list, count).has('cuda_version')
   }
 
-  /** @returns the fields after the call @throws {MemoryError} if the device is full; {@link BackendError} for all other failures */
+  /**
+   * @returns the fields after the call. The next call overwrites them
+   * @throws {MemoryError} if the device is full; {@link BackendError} for all other failures
+   */
   call(entry: keyof typeof entries, ...fields: readonly Field[]): BigUint64Array {
-    const { words, error } = this.#attempt(entry, fields)
-    if (error === null) return words
-    const [, start, length] = this.#attempt('errorMessage', [error, 0, 0]).words
-    const [message] = textAt(start, length).trim().split('\n')
-    const [, code] = this.#attempt('errorCode', [error, 0]).words
+    const error = this.#attempt(entry, fields)
+    if (error === null) return this.#results
+    this.#attempt('errorMessage', [error, 0, 0])
+    const message = textAt(this.#results[1], this.#results[2])
+    this.#attempt('errorCode', [error, 0])
+    const isFull = Number(this.#results[1]) === outOfMemory
     this.#attempt('destroyError', [error])
-    const got = message.slice(0, 300)
-    if (Number(code) !== outOfMemory)
-      throw new BackendError(`gpu: XLA has failed — ${got} (see tutti doctor, or use the device cpu)`, { got })
-    const fix = 'use a smaller batch, or in training, split it with --micro-batches'
-    throw new MemoryError(faultText('gpu: the memory of the device is full', 'room for the model and one batch', got, fix))
+    throw deviceFault(message, isFull)
   }
 
   /** Waits for an event, and frees it. */
@@ -134,18 +150,28 @@ export class Plugin {
     }
   }
 
-  #attempt(entry: keyof typeof entries, fields: readonly Field[]) {
-    const alive: ArrayBufferView[] = []
-    const wordOf = (field: Field): bigint => {
-      if (typeof field !== 'object') return BigInt(field)
-      const memory = ArrayBuffer.isView(field) ? field : BigUint64Array.from([...field, 0], wordOf)
-      alive.push(memory)
-      return koffi.address(memory)
+  /** A step makes hundreds of calls, so this allocates no memory for them. `fields` keeps its arrays alive during the call. */
+  #attempt(entry: keyof typeof entries, fields: readonly Field[]): bigint | null {
+    const length = 2 + fields.length + spareWords
+    this.#scratch.fill(0n, 1, length)
+    this.#scratch[0] = BigInt(8 * length)
+    this.#write(fields, 2, length)
+    return this.#functions[entry](this.#scratchAddress)
+  }
+
+  /** Writes fields from the word `start` on, and their lists from `free` on. @returns the next free word */
+  #write(fields: readonly Field[], start: number, free: number): number {
+    let next = free
+    for (let at = 0; at < fields.length; at++) {
+      const field = fields[at]
+      if (typeof field !== 'object') this.#scratch[start + at] = BigInt(field)
+      else if (ArrayBuffer.isView(field)) this.#scratch[start + at] = koffi.address(field)
+      else {
+        this.#scratch[start + at] = this.#scratchAddress + BigInt(8 * next)
+        next = this.#write(field, next, next + field.length)
+      }
     }
-    const words = BigUint64Array.from(struct(...fields), wordOf)
-    const error = this.#functions[entry](words)
-    // The struct has only addresses, so the result keeps their memory from being collected during the call.
-    return { words: words.subarray(2), error, alive }
+    return next
   }
 }
 

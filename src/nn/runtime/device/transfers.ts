@@ -1,13 +1,14 @@
 /** Moves arrays between the host and a device. Neighbours in one flat array travel as one array, because each transfer has a fixed cost. */
-import type { NumericArray } from '../../../base/memory/dtype.ts'
 import { cached } from '../../cached.ts'
 import { compileOnce } from './compile-once.ts'
-import type { Device, DeviceArray, Loaded } from './device.ts'
+import type { Device, DeviceArray, HostArray, Loaded } from './device.ts'
 import type { DeviceLog } from './device-log.ts'
 import { HloBuilder } from './hlo/builder.ts'
 
 export interface Moved {
-  readonly host: NumericArray
+  readonly host: HostArray
+  /** The device holds it as bfloat16. No program writes such an array. */
+  readonly isNarrow: boolean
   /** It is a parameter in a flat array, so the gap to the next cache line holds only zeros. */
   readonly isPadded: boolean
   array: DeviceArray | undefined
@@ -23,7 +24,8 @@ function follows(next: Moved, group: readonly Moved[]): boolean {
   const last = group.at(-1)!
   const gap = next.host.byteOffset - endOf(last)
   const fits = endOf(next) - group[0].host.byteOffset <= joined.mostBytes
-  return next.isPadded && last.isPadded && next.host.buffer === last.host.buffer && gap >= 0 && gap < lineBytes && fits
+  const areAlike = next.isPadded && last.isPadded && !next.isNarrow && !last.isNarrow
+  return areAlike && next.host.buffer === last.host.buffer && gap >= 0 && gap < lineBytes && fits
 }
 
 function groupsOf(all: readonly Moved[]): Moved[][] {
@@ -36,7 +38,7 @@ function groupsOf(all: readonly Moved[]): Moved[][] {
 }
 
 /** The part of the host's memory that a group covers. */
-function spanOf(group: readonly Moved[]): NumericArray {
+function spanOf(group: readonly Moved[]): HostArray {
   const { host } = group[0]
   return group.length === 1
     ? host
@@ -59,6 +61,7 @@ const programs = {
     const whole = hlo.argument({ shape: [start + length], element: 'f32' })
     return places.map(([from, count]) => hlo.slice(whole, 0, from, from + count))
   },
+  narrow: (hlo: HloBuilder, [[, length]]: Places): string[] => [hlo.narrow(hlo.argument({ shape: [length], element: 'f32' }))],
 }
 
 export class Transfers {
@@ -77,28 +80,24 @@ export class Transfers {
       const span = spanOf(group)
       const whole = this.#device.upload(span)
       this.#log.bytes.uploaded += span.byteLength
-      if (group.length === 1) {
+      const [{ isNarrow }] = group
+      if (group.length === 1 && !isNarrow) {
         group[0].array = whole
         continue
       }
       using _whole = this.#freed(whole)
-      for (const [at, part] of this.#device.run(this.#program('split', group), [whole], group.length).entries()) group[at].array = part
+      for (const [at, part] of this.#run(isNarrow ? 'narrow' : 'split', group, [whole]).entries()) group[at].array = part
     }
   }
 
   download(all: readonly Moved[]): void {
     for (const group of groupsOf(all)) {
       const [span, parts] = [spanOf(group), group.map(({ array }) => array!)]
-      const [whole] = group.length === 1 ? parts : this.#device.run(this.#program('join', group), parts, 1)
+      const [whole] = group.length === 1 ? parts : this.#run('join', group, parts)
       using _whole = group.length === 1 ? undefined : this.#freed(whole)
-      this.#device.download(whole, span)
+      this.#device.download(whole, span)()
       this.#log.bytes.downloaded += span.byteLength
     }
-  }
-
-  /** The program that copies an array of this length on the device. */
-  copying(host: NumericArray): Loaded {
-    return this.#program('split', [{ host }])
   }
 
   close(): void {
@@ -110,11 +109,14 @@ export class Transfers {
     return { [Symbol.dispose]: () => this.#device.free(array) }
   }
 
-  #program(kind: keyof typeof programs, group: readonly Pick<Moved, 'host'>[]): Loaded {
+  #run(kind: keyof typeof programs, group: readonly Moved[], inputs: readonly DeviceArray[]): DeviceArray[] {
     const places: Places = group.map(({ host }) => [(host.byteOffset - group[0].host.byteOffset) / 4, host.length])
-    return cached(this.#loaded, `${kind} ${places.join()}`, () => {
+    const loaded = cached(this.#loaded, `${kind} ${places.join()}`, () => {
       const hlo = new HloBuilder()
-      return compileOnce(this.#device, hlo.text(programs[kind](hlo, places)), () => this.#log.beginCompiling())
+      return compileOnce(this.#device, hlo.text(programs[kind](hlo, places)), () => this.#log.beginCompiling()).loaded
     })
+    const results = new BigUint64Array(kind === 'split' ? group.length : 1)
+    this.#device.run(loaded, BigUint64Array.from(inputs), results)
+    return [...results]
   }
 }

@@ -1,4 +1,4 @@
-import type { Precision } from '../choice/driver-plan.ts'
+import type { CpuPrecision } from '../choice/driver-plan.ts'
 import type { Declare, NativeFunction } from './library.ts'
 import type { Operation, Pooled, Window } from './operations.ts'
 
@@ -15,7 +15,7 @@ export function dims(extents: readonly number[]): BigInt64Array {
 }
 
 /** The number formats of tensors, whose codes are the same in all versions. */
-export const dataTypes = { float32: 3, bfloat16: 2 } as const satisfies Record<Precision, number>
+export const dataTypes = { float32: 3, bfloat16: 2 } as const satisfies Record<CpuPrecision, number>
 
 /** The format tag that lets the kernel choose the layout. */
 export const anyLayout = 1

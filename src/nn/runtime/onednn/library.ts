@@ -8,7 +8,7 @@
 import { koffi } from '../../../base/memory/koffi.ts'
 import { BackendError, messageOf } from '../../../base/errors.ts'
 import { keepLoaded } from '../../../base/memory/keep-loaded.ts'
-import type { Precision } from '../choice/driver-plan.ts'
+import type { CpuPrecision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
 import { tellNativeCode } from '../../../base/memory/native-environment.ts'
 import { implementationNames } from './implementation.ts'
@@ -23,7 +23,7 @@ export interface Binding {
   describe(
     shape: readonly number[],
     strides: readonly number[] | undefined,
-    type: Precision,
+    type: CpuPrecision,
   ): { readonly pointer: Descriptor; free(): void }
   /** Creates the descriptor of a sub-tensor. */
   part(whole: Descriptor, shape: readonly number[], offsets: readonly number[]): ReturnType<Binding['describe']>

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { cached } from '../../cached.ts'
 import { plainStrides } from '../../graph/graph.ts'
-import type { Precision } from '../choice/driver-plan.ts'
+import type { CpuPrecision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
 import { type Binding, type Library, requireLibrary } from './library.ts'
 import { type Activation, type Descriptor, type Operation, type Pointer, queries } from './operations.ts'
@@ -39,14 +39,14 @@ export class Resources implements Disposable {
   /** Number of threads for the primitives that are created next. */
   threads: number
   /** The format of the operands of large products and convolutions. It is float32 if the processor cannot multiply bfloat16. */
-  readonly precision: Precision
+  readonly precision: CpuPrecision
   readonly #frees: (() => void)[] = []
   readonly #descriptors = new Map<string, Descriptor>()
   readonly #orders = new Map<string, Descriptor>()
   readonly #attributes = new Map<string, Pointer>()
   #isOpen = true
 
-  constructor(threads: number, precision: Precision = 'float32') {
+  constructor(threads: number, precision: CpuPrecision = 'float32') {
     this.mostThreads = threads
     this.threads = threads
     this.precision = this.library.instructions.bfloat16 ? precision : 'float32'
@@ -57,17 +57,17 @@ export class Resources implements Disposable {
   }
 
   /** Describes a dense row-major tensor. In float32, this is the plain layout that the rest of tutti uses. */
-  plain(shape: readonly number[], type: Precision = 'float32'): Descriptor {
+  plain(shape: readonly number[], type: CpuPrecision = 'float32'): Descriptor {
     return this.#described(shape, plainStrides(shape), type)
   }
 
   /** Describes a tensor with these strides. */
-  strided(shape: readonly number[], strides: readonly number[], type: Precision = 'float32'): Descriptor {
+  strided(shape: readonly number[], strides: readonly number[], type: CpuPrecision = 'float32'): Descriptor {
     return this.#described(shape, strides, type)
   }
 
   /** Describes a tensor whose layout the kernel may choose. */
-  any(shape: readonly number[], type: Precision = 'float32'): Descriptor {
+  any(shape: readonly number[], type: CpuPrecision = 'float32'): Descriptor {
     return this.#described(shape, undefined, type)
   }
 
@@ -130,7 +130,7 @@ export class Resources implements Disposable {
     this.close()
   }
 
-  #described(shape: readonly number[], strides: readonly number[] | undefined, type: Precision): Descriptor {
+  #described(shape: readonly number[], strides: readonly number[] | undefined, type: CpuPrecision): Descriptor {
     const key = `${type} ${shape.join(' ')} by ${strides?.join(' ')}`
     return cached(this.#descriptors, key, () => this.#owned(this.library.binding.describe(shape, strides, type)))
   }

@@ -4,7 +4,7 @@ import { GraphBuilder } from '../../graph/builder.ts'
 import type { Graph } from '../../graph/graph.ts'
 import * as nn from '../../index.ts'
 import { u } from '../../../base/rng.ts'
-import type { Precision } from '../choice/driver-plan.ts'
+import type { CpuPrecision } from '../choice/driver-plan.ts'
 import { findLibrary } from '../onednn/library.ts'
 import { compilePartitioned } from './partitioned.ts'
 
@@ -18,7 +18,7 @@ function rounded(value: number): number {
 }
 
 /** Runs a graph on seeded inputs. @param prepare - Changes each float32 input */
-async function outputsOf(graph: Graph, precision: Precision, prepare = (value: number) => value): Promise<Float32Array[]> {
+async function outputsOf(graph: Graph, precision: CpuPrecision, prepare = (value: number) => value): Promise<Float32Array[]> {
   await using executable = await compilePartitioned(graph, { intraOpThreads: 1, precision, eager: true })
   const inputs = executable.inputs.map(({ name, dtype, length }, i) => {
     if (dtype === 'int32') return [name, Int32Array.from({ length }, (_, j) => j % 7)]

@@ -2,7 +2,7 @@ import { BackendError } from '../../../base/errors.ts'
 import { type Graph, valueTypes } from '../../graph/graph.ts'
 import { simplify } from '../../graph/transforms/simplify.ts'
 import type { OpName } from '../../graph/ops/attributes.ts'
-import type { Precision, Products } from '../choice/driver-plan.ts'
+import type { CpuPrecision, Products } from '../choice/driver-plan.ts'
 import { bufferFor, interfaceOf } from '../bind-buffers.ts'
 import { DnnError } from '../onednn/library.ts'
 import { Resources } from '../onednn/resources.ts'
@@ -28,7 +28,7 @@ export interface PartitionOptions {
   /** The formulations of the measured products. For other products, `kernel-table.ts` decides. */
   readonly products?: Products
   /** The format of the operands of large products and convolutions (default: `float32`). */
-  readonly precision?: Precision
+  readonly precision?: CpuPrecision
   /** For tests: runs every supported node on oneDNN, even if that is slower (default: false). */
   readonly eager?: boolean
 }

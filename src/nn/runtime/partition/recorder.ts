@@ -3,7 +3,7 @@ import { present } from '../../../base/present.ts'
 import { cached } from '../../cached.ts'
 import { elementCount, type Graph, type GraphOutput, type TensorType, valueTypes } from '../../graph/graph.ts'
 import { bytesPerElement, type NumericArray } from '../../../base/memory/dtype.ts'
-import type { Precision } from '../choice/driver-plan.ts'
+import type { CpuPrecision } from '../choice/driver-plan.ts'
 import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
 import type { Primitive, Resources } from '../onednn/resources.ts'
 import type { LoopOperand, Operand, Parts, Slot, Step } from './step.ts'
@@ -107,7 +107,7 @@ export class Recorder {
   }
 
   /** Like {@link read}, for a layout of this precision. A value is rounded at most once for each layout. */
-  readAs(precision: Precision, value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
+  readAs(precision: CpuPrecision, value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
     const { rounded, blocked, type } = this.#stored(value)
     const copies = precision === 'float32' ? blocked : rounded
     const existing = copies.find((operand) => this.resources.isEqual(operand.descriptor, descriptor))

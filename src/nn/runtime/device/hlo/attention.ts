@@ -1,71 +1,44 @@
-/** Long attention as a loop over blocks of queries, because XLA would compile each unrolled block separately. `graph/ops/attention.ts` has the formulas. */
-import { upTo } from '../../../../base/up-to.ts'
+/** Chooses between cuDNN's attention and the loop. */
+import { elementCount } from '../../../graph/graph.ts'
+import type { OpAttributes } from '../../../graph/ops/attributes.ts'
+import type { LowerContext } from '../../../graph/ops/rule.ts'
+import type { Precision } from '../../choice/driver-plan.ts'
 import type { Lowerings } from '../../lower.ts'
 import type { HloBuilder } from './builder.ts'
-import { loop } from './loops.ts'
-import { product } from './products.ts'
+import { cudnnAttention, fitsCudnn } from './cudnn-attention.ts'
+import { type Attention, loopedAttention, loopedGradients } from './looped-attention.ts'
 
-const mostQueries = 256
+/** `withFusedAttention` moves the factor of the scores into the operator. */
+export type ScaledAttributes = OpAttributes['attention'] & { readonly factor?: number }
 
-function blocksOf(hlo: HloBuilder, q: string, k: string, bias: string | undefined, isCausal: boolean) {
-  const queries = hlo.shapeOf(q).at(-2)!
-  const heads = hlo.shapeOf(q).slice(0, -2)
-  const count = Math.ceil(queries / mostQueries)
-  const size = Math.ceil(queries / count)
-  return {
-    /** The position of each block. */
-    numbers: hlo.positions([count], 0),
-    /** Fills the last block with zeros, and makes the blocks the first dimension. */
-    cut(x: string): string {
-      const none = hlo.shapeOf(x).map(() => 0)
-      const parts = hlo.reshape(hlo.pad(x, none, none.with(-2, count * size - queries)), [...heads, count, size, hlo.shapeOf(x).at(-1)!])
-      return hlo.transpose(parts, [heads.length, ...upTo(heads.length + 3).toSpliced(heads.length, 1)])
-    },
-    joined(blocks: string): string {
-      const parts = hlo.transpose(
-        blocks,
-        upTo(heads.length + 3)
-          .slice(1)
-          .toSpliced(heads.length, 0, 0),
-      )
-      return hlo.slice(hlo.reshape(parts, hlo.shapeOf(q).with(-2, count * size)), -2, 0, queries)
-    },
-    weights(block: string, number: string): string {
-      let scores = product(hlo, block, k, { transposeB: true })
-      if (bias !== undefined) scores = hlo.add(scores, bias)
-      if (isCausal) {
-        const [ofQuery, ofKey] = [-2, -1].map((dim) => hlo.positions(hlo.shapeOf(scores), dim))
-        const isSeen = hlo.compare(ofKey, 'LE', hlo.add(ofQuery, hlo.mul(number, hlo.scalar(size, 'i32'))))
-        scores = hlo.select(isSeen, scores, hlo.scalar(-1e30))
-      }
-      return hlo.emit('Softmax', [scores], { axis: -1 })
-    },
+/** @param capability - The compute capability of the GPU, or 0 for a software device */
+export function attentionRules(hlo: HloBuilder, precision: Precision, capability: number): Lowerings {
+  /** For a value that only repeats a mask `[rows, 1, …, 1, keys]` for each head: that mask. */
+  const repeated = new Map<string, string>()
+
+  /** The backward pass reuses the call of the forward pass. If that is in another subgraph, it calls it again. */
+  function prepare({ inputs: [q, k, v], attrs, shared }: LowerContext<ScaledAttributes>, bias: string | undefined) {
+    const attention: Attention = { q, k, v, bias, isCausal: attrs.causal, factor: attrs.factor ?? 1 }
+    if (precision !== 'bfloat16' || !fitsCudnn(hlo, attention, capability)) return { attention }
+    const call = () => cudnnAttention(hlo, { ...attention, bias: bias && (repeated.get(bias) ?? bias) })
+    return { attention, fused: shared(`attention ${JSON.stringify(attention)}`, call) }
   }
-}
 
-export function attentionRules(hlo: HloBuilder): Lowerings {
   return {
-    attention({ inputs: [q, k, v, bias], attrs }) {
-      const { numbers, cut, joined, weights } = blocksOf(hlo, q, k, bias, attrs.causal)
-      const read = [cut(q), numbers]
-      const { written } = loop(hlo, { carried: [], read, written: [hlo.shapeOf(read[0])] }, (_, [block, number]) => ({
-        carried: [],
-        written: [product(hlo, weights(block, number), v)],
-      }))
-      return joined(written[0])
+    broadcastTo({ inputs: [x], type }) {
+      const [own, shape] = [hlo.shapeOf(x), type.shape.map(Number)]
+      const result = hlo.spread(x, shape)
+      if (own.length === shape.length && own[0] === shape[0] && elementCount(own) === shape[0] * shape.at(-1)!) repeated.set(result, x)
+      return result
     },
-    attentionGradient({ inputs: [q, k, v, upstream, sums, bias], attrs }) {
-      const { numbers, cut, joined, weights } = blocksOf(hlo, q, k, bias, attrs.causal)
-      const read = [...[q, upstream, sums].map(cut), numbers]
-      const zeros = hlo.spread(hlo.scalar(0), [1, ...hlo.shapeOf(k)])
-      const steps = { carried: [zeros, zeros], read, written: [hlo.shapeOf(read[0])] }
-      const { carried, written } = loop(hlo, steps, ([ofKeys, ofValues], [block, dy, sum, number]) => {
-        const shares = weights(block, number)
-        const slopes = hlo.mul(shares, hlo.sub(product(hlo, dy, v, { transposeB: true }), sum))
-        const [toKeys, toValues] = [product(hlo, slopes, block, { transposeA: true }), product(hlo, shares, dy, { transposeA: true })]
-        return { carried: [hlo.add(ofKeys, toKeys), hlo.add(ofValues, toValues)], written: [product(hlo, slopes, k)] }
-      })
-      return hlo.concat([joined(written[0]), ...carried.map((sum) => hlo.reshape(sum, hlo.shapeOf(k)))], -2)
+    attention(context) {
+      const { attention, fused } = prepare(context, context.inputs.at(3))
+      return fused?.result ?? loopedAttention(hlo, attention, precision)
+    },
+    attentionGradient(context) {
+      const [, , , upstream, sums, bias] = context.inputs
+      const { attention, fused } = prepare(context, bias)
+      return hlo.concat(fused?.gradients(upstream) ?? loopedGradients(hlo, attention, upstream, sums, precision), -2)
     },
   }
 }

@@ -7,7 +7,7 @@ import { OnnxBuilder } from '../../../../base/files/onnx.ts'
 import { upTo } from '../../../../base/up-to.ts'
 
 export type Dims = readonly number[]
-export type Element = 'f32' | 'bf16' | 'i32' | 'ui32' | 'ui64' | 'i1'
+export type Element = 'f32' | 'bf16' | 'i32' | 'ui8' | 'ui32' | 'ui64' | 'i1'
 
 export interface Type {
   readonly shape: Dims
@@ -42,6 +42,17 @@ const typeText = ({ shape, element }: Type): string => `tensor<${[...shape, elem
 
 export const elementOf = (dtype: string): Element => (dtype === 'float32' ? 'f32' : 'i32')
 
+/** The operations that only move the elements of their operands. */
+const moving = new Set(['broadcast_in_dim', 'concatenate', 'reshape', 'reverse', 'slice', 'transpose'])
+
+/** Positions that a program follows. */
+export interface Lookup {
+  readonly layer: string
+  readonly size: number
+  /** An int32 scalar: one of the positions that are out of range, or 0. */
+  readonly outside: string
+}
+
 /** An attribute that lists integers. */
 export const integers = (name: string, values: Dims): string => `${name} = array<i64${values.length > 0 ? `: ${values.join()}` : ''}>`
 
@@ -56,6 +67,11 @@ export class HloBuilder extends OnnxBuilder {
   readonly #types = new Map<string, Type>()
   readonly #constants = new Map<string, Dims>()
   readonly #arguments: string[] = []
+  /** The bfloat16 values behind the float32 values that were widened from them. */
+  readonly #narrow = new Map<string, string>()
+  readonly lookups: Lookup[] = []
+  /** The layer that is being lowered. */
+  layer = ''
   /** The values that the lowering has given a name. */
   readonly named = new Map<string, string>()
   #lines: string[] = []
@@ -102,6 +118,7 @@ export class HloBuilder extends OnnxBuilder {
 
   /** Adds an operation with one result. */
   op(name: string, inputs: readonly string[], operation: Operation = {}): string {
+    if (moving.has(name) && inputs.every(this.isNarrow)) return this.widen(this.op(name, inputs.map(this.narrow), operation))
     const { shape = this.shapeOf(inputs[0]), element = this.typeOf(inputs[0]).element } = operation
     return this.opWithResults(name, inputs, [{ shape, element }], operation)[0]
   }
@@ -152,7 +169,25 @@ export class HloBuilder extends OnnxBuilder {
   readonly select = (condition: string, a: string, b: string): string => this.each('select', [condition, a, b])
   readonly convert = (x: string, element: Element): string =>
     this.typeOf(x).element === element ? x : this.op('convert', [x], { element })
+  /** Whether a float32 value is stored as bfloat16. Lowerings compute in float32, and XLA fuses the conversion into their kernels. */
+  readonly isNarrow = (x: string): boolean => this.#narrow.has(x)
+  /** A float32 value as bfloat16. */
+  readonly narrow = (x: string): string => this.#narrow.get(x) ?? this.convert(x, 'bf16')
+  /** Rounds a float32 value, so that it is stored as bfloat16. */
+  readonly round = (x: string): string => (this.isNarrow(x) ? x : this.widen(this.narrow(x)))
   readonly reshape = (x: string, shape: Dims): string => this.op('reshape', [x], { shape })
+
+  /** Any value as float32. */
+  widen(x: string): string {
+    const wide = this.convert(x, 'f32')
+    if (this.typeOf(x).element === 'bf16') this.#narrow.set(wide, x)
+    return wide
+  }
+
+  /** Applies an operation that computes nothing to a value in the format in which it is stored. */
+  asStored(x: string, apply: (stored: string) => string): string {
+    return this.isNarrow(x) ? this.widen(apply(this.narrow(x))) : apply(x)
+  }
 
   compare(a: string, relation: 'EQ' | 'GT' | 'GE' | 'LT' | 'LE', b: string): string {
     // Without the kind, XLA compares constant integers as if they had no sign.
@@ -162,18 +197,21 @@ export class HloBuilder extends OnnxBuilder {
     return this.each('compare', [a, b], { element: 'i1', attributes })
   }
 
-  /** The body of an operation that combines two floats. */
-  combining(name: string): string {
-    const float: Type = { shape: [], element: 'f32' }
-    return this.region([float, float], (pair) => [this.op(name, pair)])
+  /** The body of an operation that combines two numbers. */
+  combining(name: string, element: Element = 'f32'): string {
+    const number: Type = { shape: [], element }
+    return this.region([number, number], (pair) => [this.op(name, pair)])
   }
 
-  /** @param keepsDims - The reduced dimensions stay, with length 1 */
+  /** A reduction of integers starts at 0. @param keepsDims - The reduced dimensions stay, with length 1 */
   reduce(name: 'add' | 'maximum' | 'minimum', x: string, axes: Dims, keepsDims = false): string {
     const dims = axes.map((dim) => this.dimOf(x, dim))
-    const start = this.scalar({ add: 0, maximum: Number.NEGATIVE_INFINITY, minimum: Number.POSITIVE_INFINITY }[name])
+    const { element } = this.typeOf(x)
+    const extreme = { add: 0, maximum: Number.NEGATIVE_INFINITY, minimum: Number.POSITIVE_INFINITY }[name]
+    const start = this.scalar(element === 'f32' ? extreme : 0, element)
     const shape = this.shapeOf(x).filter((_, dim) => !dims.includes(dim))
-    const reduced = this.op('reduce', [x, start], { shape, attributes: integers('dimensions', dims), regions: [this.combining(name)] })
+    const regions = [this.combining(name, element)]
+    const reduced = this.op('reduce', [x, start], { shape, attributes: integers('dimensions', dims), regions })
     const kept = this.shapeOf(x).map((extent, dim) => (dims.includes(dim) ? 1 : extent))
     return keepsDims ? this.reshape(reduced, kept) : reduced
   }

@@ -63,6 +63,8 @@ export function batchNormRules(hlo: HloBuilder): Lowerings {
   const momentsOf = (x: string, { shared }: Pick<LowerContext<unknown>, 'shared'>) =>
     shared(`moments of ${x}`, () => {
       const mean = times(shareOf(x), sum(x))
+      // One pass gives both sums. Their difference loses digits, but fewer than a bfloat16 has lost already.
+      if (hlo.isNarrow(x)) return [mean, hlo.each('maximum', [sub(times(shareOf(x), sum(mul(x, x))), mul(mean, mean)), hlo.scalar(0)])]
       const centred = sub(x, wide(mean, x))
       return [mean, times(shareOf(x), sum(mul(centred, centred)))]
     })

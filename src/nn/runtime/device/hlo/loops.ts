@@ -4,6 +4,7 @@
  */
 import { lowerCtc, lowerCtcGradient, type Walk } from '../../../graph/ops/ctc.ts'
 import type { LowerContext } from '../../../graph/ops/rule.ts'
+import type { Precision } from '../../choice/driver-plan.ts'
 import type { Lowerings } from '../../lower.ts'
 import { type Dims, type HloBuilder, integers } from './builder.ts'
 import { product } from './products.ts'
@@ -55,10 +56,11 @@ export function ctcRules(hlo: HloBuilder): Lowerings {
 }
 
 /** The helpers that both kinds of recurrent layer need. */
-function sequences(hlo: HloBuilder) {
+function sequences(hlo: HloBuilder, precision: Precision) {
   const complement = (x: string): string => hlo.sub(hlo.scalar(1), x)
   return {
     complement,
+    times: (a: string, b: string, transposeB = false): string => product(hlo, a, b, { transposeB, precision }),
     sigmoid: (x: string): string => hlo.op('logistic', [x]),
     tanh: (x: string): string => hlo.op('tanh', [x]),
     /** The slopes of both functions, from their values. */
@@ -74,13 +76,13 @@ function sequences(hlo: HloBuilder) {
   }
 }
 
-export function lstmRules(hlo: HloBuilder): Lowerings {
+export function lstmRules(hlo: HloBuilder, precision: Precision): Lowerings {
   const { add, mul } = hlo
-  const { sigmoid, tanh, sigmoidSlope, tanhSlope, partsOf, stacked, initial, earlier } = sequences(hlo)
+  const { sigmoid, tanh, sigmoidSlope, tanhSlope, partsOf, stacked, initial, earlier, times } = sequences(hlo, precision)
   const initialPair = (state: string | undefined, shape: Dims): string[] =>
     (state === undefined ? [undefined, undefined] : partsOf(state)).map((part) => initial(part, shape))
   function gatesOf(projected: string, hidden: string, recurrent: string): string[] {
-    const [input, forget, candidate, output] = hlo.split(add(projected, product(hlo, hidden, recurrent, { transposeB: true })), -1, 4)
+    const [input, forget, candidate, output] = hlo.split(add(projected, times(hidden, recurrent, true)), -1, 4)
     return [sigmoid(input), sigmoid(forget), tanh(candidate), sigmoid(output)]
   }
   const backward = ({ inputs, shared }: LowerContext<unknown>) =>
@@ -95,7 +97,7 @@ export function lstmRules(hlo: HloBuilder): Lowerings {
         const ofCell = add(add(own[1], laterCell), mul(mul(ofHidden, output), tanhSlope(tanh(cell))))
         const factors = [mul(candidate, sigmoidSlope(input)), mul(before, sigmoidSlope(forget)), mul(input, tanhSlope(candidate))]
         const sums = hlo.concat([...factors.map((factor) => mul(ofCell, factor)), mul(mul(ofHidden, tanh(cell)), sigmoidSlope(output))], -1)
-        return { carried: [product(hlo, sums, recurrent), mul(ofCell, forget)], written: [sums] }
+        return { carried: [times(sums, recurrent), mul(ofCell, forget)], written: [sums] }
       })
     })
   return {
@@ -119,11 +121,11 @@ export function lstmRules(hlo: HloBuilder): Lowerings {
   }
 }
 
-export function gruRules(hlo: HloBuilder): Lowerings {
+export function gruRules(hlo: HloBuilder, precision: Precision): Lowerings {
   const { add, sub, mul } = hlo
-  const { complement, sigmoid, tanh, sigmoidSlope, tanhSlope, partsOf, stacked, initial, earlier } = sequences(hlo)
+  const { complement, sigmoid, tanh, sigmoidSlope, tanhSlope, partsOf, stacked, initial, earlier, times } = sequences(hlo, precision)
   function gatesOf(projected: string, hidden: string, recurrent: string, bias: string): string[] {
-    const [own, sums] = [projected, product(hlo, hidden, recurrent, { transposeB: true })].map((x) => hlo.split(x, -1, 3))
+    const [own, sums] = [projected, times(hidden, recurrent, true)].map((x) => hlo.split(x, -1, 3))
     const [reset, update] = [0, 1].map((gate) => sigmoid(add(own[gate], sums[gate])))
     const inner = add(sums[2], bias)
     return [reset, update, tanh(add(own[2], mul(reset, inner))), inner]
@@ -139,7 +141,7 @@ export function gruRules(hlo: HloBuilder): Lowerings {
         const ofCandidate = mul(mul(ofHidden, complement(update)), tanhSlope(candidate))
         const ofUpdate = mul(mul(ofHidden, sub(before, candidate)), sigmoidSlope(update))
         const sums = hlo.concat([mul(mul(ofCandidate, inner), sigmoidSlope(reset)), ofUpdate, mul(ofCandidate, reset)], -1)
-        return { carried: [add(mul(ofHidden, update), product(hlo, sums, recurrent))], written: [sums, ofCandidate] }
+        return { carried: [add(mul(ofHidden, update), times(sums, recurrent))], written: [sums, ofCandidate] }
       })
     })
   return {

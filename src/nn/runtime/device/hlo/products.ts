@@ -1,5 +1,6 @@
 /** Matrix products and convolutions. The gradients of a convolution are convolutions, in the forms that XLA hands to cuDNN. */
 import { upTo } from '../../../../base/up-to.ts'
+import type { TensorType } from '../../../graph/graph.ts'
 import type { Precision } from '../../choice/driver-plan.ts'
 import type { Lowerings } from '../../lower.ts'
 import { commonShape, type Dims, type HloBuilder, integers } from './builder.ts'
@@ -7,14 +8,23 @@ import { commonShape, type Dims, type HloBuilder, integers } from './builder.ts'
 /** Without it, NVIDIA's GPUs round float32 operands to 11 bits. */
 const exact = 'precision_config = [#stablehlo<precision HIGHEST>, #stablehlo<precision HIGHEST>]'
 
+const withPrecision = (attributes: string, precision: Precision): string =>
+  precision === 'float32' ? `${attributes}, ${exact}` : attributes
+
+/** A product with fewer columns, such as the prediction of a value, stays float32, because rounding it would save little memory. */
+const fewColumns = 64
+
 interface ProductOptions {
   readonly transposeA?: boolean
   readonly transposeB?: boolean
   readonly precision?: Precision
+  /** With bfloat16, whether the result is also stored in that format. */
+  readonly isNarrow?: boolean
 }
 
 /** Multiplies the last two dimensions. A matrix b serves all rows of a, and otherwise the other dimensions broadcast. */
-export function product(hlo: HloBuilder, a: string, b: string, { transposeA, transposeB, precision }: ProductOptions = {}): string {
+export function product(hlo: HloBuilder, a: string, b: string, options: ProductOptions = {}): string {
+  const { transposeA, transposeB, precision = 'float32', isNarrow } = options
   const stack = hlo.shapeOf(b).length === 2 ? [] : commonShape([a, b].map((x) => hlo.shapeOf(x).slice(0, -2)))
   const operands = [a, b].map((x) => (stack.length === 0 ? x : hlo.spread(x, [...stack, ...hlo.shapeOf(x).slice(-2)])))
   const [left, right] = operands.map(hlo.shapeOf)
@@ -22,9 +32,13 @@ export function product(hlo: HloBuilder, a: string, b: string, { transposeA, tra
   const stacked = `lhs_batching_dimensions = [${upTo(stack.length).join()}], rhs_batching_dimensions = [${upTo(stack.length).join()}]`
   const dims = `dot_dimension_numbers = #stablehlo.dot<${stacked}, lhs_contracting_dimensions = [${ofLeft}], rhs_contracting_dimensions = [${ofRight}]>`
   const shape = [...left.toSpliced(ofLeft, 1), right.at(transposeB ? -2 : -1)!]
-  if (precision !== 'bfloat16') return hlo.op('dot_general', operands, { shape, attributes: `${dims}, ${exact}` })
-  const rounded = operands.map((x) => hlo.convert(x, 'bf16'))
-  return hlo.op('dot_general', rounded, { shape, element: 'f32', attributes: dims })
+  if (precision !== 'bfloat16') return hlo.op('dot_general', operands, { shape, attributes: withPrecision(dims, precision) })
+  return hlo.widen(hlo.op('dot_general', operands.map(hlo.narrow), { shape, element: isNarrow ? 'bf16' : 'f32', attributes: dims }))
+}
+
+/** XLA lets cuBLAS add a bias or a matrix to its result only if all have the same format. */
+export function sum(hlo: HloBuilder, result: string, other: string): string {
+  return hlo.isNarrow(result) ? hlo.widen(hlo.add(hlo.narrow(result), hlo.narrow(other))) : hlo.add(result, other)
 }
 
 /** The attribute for the padding before and after each dimension of a window. */
@@ -60,24 +74,25 @@ function convolve(hlo: HloBuilder, image: string, window: string, precision: Pre
     ...[integers('window_strides', stride), integers('lhs_dilation', imageSteps), integers('rhs_dilation', windowSteps)],
     ...[edges(low, high), `feature_group_count = ${featureGroups} : i64`, `batch_group_count = ${batchGroups} : i64`],
   ].join()
-  if (precision === 'float32') return hlo.op('convolution', [image, window], { shape, attributes: `${attributes}, ${exact}` })
+  if (precision !== 'bfloat16') return hlo.op('convolution', [image, window], { shape, attributes: withPrecision(attributes, precision) })
   // The result of cuDNN has the format of its operands.
-  const rounded = [image, window].map((x) => hlo.convert(x, 'bf16'))
-  return hlo.convert(hlo.op('convolution', rounded, { shape, attributes }), 'f32')
+  return hlo.widen(hlo.op('convolution', [image, window].map(hlo.narrow), { shape, attributes }))
 }
 
-export function productRules(hlo: HloBuilder, precision: Precision): Lowerings {
+/** @param isActivation - Whether the value of a node has a part for each row of the batch, unlike the gradient of a weight */
+export function productRules(hlo: HloBuilder, precision: Precision, isActivation: (node: TensorType) => boolean): Lowerings {
+  const formatOf = (node: TensorType) => ({ precision, isNarrow: isActivation(node) && Number(node.shape.at(-1)) >= fewColumns })
   return {
-    matmul({ inputs: [a, b, bias], attrs }) {
-      const result = product(hlo, a, b, { ...attrs, precision })
-      return bias === undefined ? result : hlo.add(result, bias)
+    matmul({ inputs: [a, b, bias], type, attrs }) {
+      const result = product(hlo, a, b, { ...attrs, ...formatOf(type) })
+      return bias === undefined ? result : sum(hlo, result, bias)
     },
-    batchMatmul: ({ inputs: [a, b], attrs }) => hlo.times(attrs.factor, product(hlo, a, b, { ...attrs, precision })),
+    batchMatmul: ({ inputs: [a, b], type, attrs }) => hlo.times(attrs.factor, product(hlo, a, b, { ...attrs, ...formatOf(type) })),
     conv({ inputs: [x, filters, bias], type, attrs: { stride, padding, dilation, groups } }) {
       const shape = type.shape as Dims
       const window = { low: padding, stride, windowSteps: dilation, featureGroups: groups }
       const result = convolve(hlo, x, filters, precision, { shape, roles: ['b, f', 'o, i', 'b, f'], ...window })
-      return bias === undefined ? result : hlo.add(result, hlo.spread(bias, shape, [1]))
+      return bias === undefined ? result : sum(hlo, result, hlo.spread(bias, shape, [1]))
     },
     convFilterGradient({ inputs: [x, upstream], type, attrs: { stride, padding, dilation, groups } }) {
       const window = { low: padding, stride: dilation, windowSteps: stride, batchGroups: groups }
@@ -89,7 +104,9 @@ export function productRules(hlo: HloBuilder, precision: Precision): Lowerings {
         'dimensions',
         kernel.map((_, dim) => 2 + dim),
       )
-      const flipped = hlo.op('reverse', [groupsAsOutputs(hlo, filters, groups)], { attributes: spatial })
+      // XLA recognises the gradient only if the reversal is the last operation before the convolution.
+      const rounded = precision === 'bfloat16' ? hlo.round(filters) : filters
+      const flipped = hlo.op('reverse', [groupsAsOutputs(hlo, rounded, groups)], { attributes: spatial })
       const low = kernel.map((extent, dim) => (extent - 1) * dilation[dim] - padding[dim])
       const window = { low, imageSteps: stride, windowSteps: dilation, featureGroups: groups }
       return convolve(hlo, upstream, flipped, precision, { shape: type.shape as Dims, roles: ['b, f', 'i, o', 'b, f'], ...window })

@@ -1,6 +1,6 @@
 /** Convolution and its two gradients. */
 import type { ConvAttributes } from '../../../graph/ops/attributes.ts'
-import type { Precision } from '../../choice/driver-plan.ts'
+import type { CpuPrecision } from '../../choice/driver-plan.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Activation, Window } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
@@ -28,7 +28,7 @@ function shapesOf(record: Recorder, values: readonly [string, string, string], {
 const fewestRounded = 16
 
 /** The format in which a convolution and its gradients read their operands. */
-function precisionOf(resources: Resources, { image, result }: Shapes, { groups }: ConvAttributes): Precision {
+function precisionOf(resources: Resources, { image, result }: Shapes, { groups }: ConvAttributes): CpuPrecision {
   return Math.min(image[1] as number, result[1] as number) / groups >= fewestRounded ? resources.precision : 'float32'
 }
 

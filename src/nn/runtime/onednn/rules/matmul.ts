@@ -1,7 +1,7 @@
 /** Single and batched matrix products. A transposed operand is read through its strides, without a copy. */
 import { elementCount } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
-import { type Precision, productKey } from '../../choice/driver-plan.ts'
+import { type CpuPrecision, productKey } from '../../choice/driver-plan.ts'
 import { evictedOperands, isPacked, type ProductShape } from '../../choice/kernel-table.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
@@ -14,7 +14,7 @@ type ProductContext = EmitContext<'matmul'> | EmitContext<'batchMatmul'>
 const anchorSize = 2 ** 21
 
 /** Reads a stack of plain matrices, with swapped strides if `transpose` is set. */
-function matrices(record: Recorder, value: string, stack: readonly number[], transpose: boolean, precision: Precision): Operand {
+function matrices(record: Recorder, value: string, stack: readonly number[], transpose: boolean, precision: CpuPrecision): Operand {
   const { resources } = record
   const [rows, columns] = record.shapeOf(value).slice(-2) as [number, number]
   const shape = [...stack, ...(transpose ? [columns, rows] : [rows, columns])]
@@ -60,7 +60,7 @@ function sizesOf({ node, record }: ProductContext): ProductShape {
 const shortestRounded = { matmul: 32, batchMatmul: 96 } as const
 
 /** The format in which a product reads its operands. */
-function precisionOf({ rows, inner, columns }: ProductShape, { node, resources }: ProductContext): Precision {
+function precisionOf({ rows, inner, columns }: ProductShape, { node, resources }: ProductContext): CpuPrecision {
   return Math.min(rows, inner, columns) >= shortestRounded[node.op] ? resources.precision : 'float32'
 }
 
