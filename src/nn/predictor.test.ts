@@ -55,7 +55,7 @@ describe('Predictor', () => {
       )
     }
     await expect(nn.Predictor.open(model, values, { batchSzie: 2 } as object)).rejects.toThrow(
-      'predictor: no option batchSzie — expected batchSize, intraOpThreads, device (did you mean batchSize?)',
+      'predictor: no option batchSzie — expected batchSize, intraOpThreads, device, precision (did you mean batchSize?)',
     )
     await expect(predictor.predict({ y: [1, 2, 3] })).rejects.toThrow('predict: the inputs do not fit — expected x, got y')
     await expect(predictor.predict(Uint8Array.of(1, 2, 3))).rejects.toThrow('predict: the bytes of x are not scaled as in training')

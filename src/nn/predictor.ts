@@ -4,7 +4,7 @@ import { flatten, isListOfRows, type Numbers } from '../data/numbers.ts'
 import { requireNumbers } from '../data/require-numbers.ts'
 import { textLengths } from '../data/text-length.ts'
 import { ConfigError, ShapeError } from '../base/errors.ts'
-import { kinds, oneOf, requireOptions, shown } from '../base/option-checks.ts'
+import { kinds, requireOptions, shown } from '../base/option-checks.ts'
 import { elementsPerSample, type Graph, isBatchDim, outputNamed, parameterPrefix } from './graph/graph.ts'
 import { arrayConstructor, type F32, type NumericArray } from '../base/memory/dtype.ts'
 import type { CompileOptions } from './runtime/compile.ts'
@@ -16,18 +16,18 @@ import { isLong, isPacked } from './inference/few-rows.ts'
 import type { Model } from './model.ts'
 import { requireTokens, tokenRanges, type TokenRanges } from './token-range.ts'
 import { inferenceGraph } from './training-graph.ts'
+import { type DeviceChoice, deviceOptions, requireDeviceChoice } from './device-choice.ts'
+import { gpuBatchSize, type RowKind } from './inference/gpu-batch-size.ts'
 
 /** Options of {@link Predictor.open}. */
-export interface PredictorOptions {
-  /** Maximum number of rows that are computed at once; the last batch of a call is padded (default: 64; 1 for attention over 512 or more positions; for a pretrained model 16 texts or 4 images). */
+export interface PredictorOptions extends DeviceChoice {
+  /** Maximum number of rows that are computed at once; the last batch of a call is padded (default: 64; 1 for attention over 512 or more positions; for a pretrained model 16 texts or 4 images; on a GPU up to 1024 rows, 256 texts or 64 files, and fewer for a large model). */
   readonly batchSize?: number
   /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number
-  /** Processor that computes the network (default: `cpu`). `gpu` is experimental, and needs XLA's plugin. */
-  readonly device?: 'cpu' | 'gpu'
 }
 
-export const predictorOptions = { batchSize: kinds.count, intraOpThreads: kinds.count, device: oneOf('cpu', 'gpu') }
+export const predictorOptions = { batchSize: kinds.count, intraOpThreads: kinds.count, ...deviceOptions }
 
 /** The predictions of a model for some rows. */
 export interface Predictions {
@@ -66,6 +66,8 @@ export interface RowForm {
   readonly isUnseen?: boolean
   /** The default of the option `batchSize`, if the rows need another one. */
   readonly batchSize?: number
+  /** The kind of the rows, which limits a batch on a GPU (default: `numbers`). */
+  readonly kind?: RowKind
 }
 
 /**
@@ -116,16 +118,16 @@ export class Predictor implements AsyncDisposable {
     form: RowForm = { read: (rows) => rows as InputRows, answer: (predictions) => predictions },
   ): Promise<Predictor> {
     requireOptions('predictor', options, predictorOptions)
+    requireDeviceChoice('predictor', options)
     const isOnGpu = options.device === 'gpu'
-    if (isOnGpu && (options.intraOpThreads ?? 1) > 1)
-      throw new ConfigError('predictor: intraOpThreads counts threads of the CPU — expected it or the device gpu, got both (leave one out)')
-    const { padding, isPretrained = false } = form
-    const { batchSize: asked = form.batchSize ?? (isPretrained ? 16 : isLong(model) ? 1 : 64), intraOpThreads = 1 } = options
+    const { padding, isPretrained = false, kind = 'numbers' } = form
     const graph = inferenceGraph(model)
+    const usual = isOnGpu ? gpuBatchSize(graph, kind) : (form.batchSize ?? (isPretrained ? 16 : isLong(model) ? 1 : 64))
+    const { batchSize: asked = usual, intraOpThreads = 1, precision } = options
     const batchSize = Math.min(asked, largestBatch(graph))
     const parameters: Record<string, F32> = {}
     // A device would miss a change of the caller's arrays.
-    const sharesValues = isPretrained && (!isOnGpu || form.isUnseen === true)
+    const sharesValues = isOnGpu ? form.isUnseen === true : isPretrained
     const packed = !isOnGpu && !isPretrained && !form.choosesBackend && isPacked(model) ? weightsOf(graph) : undefined
     for (const { name, shape } of graph.inputs) {
       if (!name.startsWith(parameterPrefix)) continue
@@ -139,9 +141,8 @@ export class Predictor implements AsyncDisposable {
       ...((isPretrained || form.choosesBackend || isLong(model)) && { driver: 'auto' }),
       weights: packed && Object.fromEntries(Object.entries(parameters).filter(([name]) => packed.has(name))),
     }
-    const executable = isOnGpu
-      ? await (await import('./runtime/device/for-predictions.ts')).compileForPredictions(Object.values(parameters), compileWith)
-      : await compileWith(onCpu)
+    const gpu = isOnGpu && (await import('./runtime/device/for-predictions.ts'))
+    const executable = await (gpu ? gpu.compileForPredictions(Object.values(parameters), compileWith, precision) : compileWith(onCpu))
     try {
       return new Predictor(executable, graph, parameters, batchSize, form)
     } catch (error) {

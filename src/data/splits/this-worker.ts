@@ -18,3 +18,6 @@ export const thisWorker = {
   /** Sends a question to the driver. Undefined on the driver. */
   ask: undefined as ((question: unknown) => Promise<unknown>) | undefined,
 }
+
+/** The driver uses the GPU of worker 0. */
+export const placeOfThisWorker = (): DevicePlace => thisWorker.place ?? { worker: Math.max(0, thisWorker.id) }

@@ -15,6 +15,10 @@ import type { Answers, PredictOptions } from './prediction.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import type { CellFormats } from '../../data/preprocessing/cell-formats.ts'
 import type { JoinedPart } from '../join-inputs.ts'
+import { ConfigError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { type DeviceChoice, requireDeviceChoice } from '../device-choice.ts'
+import type { Decoded } from '../../data/media/inputs/input-kind.ts'
 
 /** A row is a list of numbers. */
 export interface NumberInputs {
@@ -97,13 +101,15 @@ export interface MediaBlock {
   readonly files: readonly MediaFile[]
   /** Whether a file that cannot be read gets a note instead of an answer (default: false). */
   readonly skipsBroken?: boolean
+  /** The files that other threads have already decoded, by their position. */
+  readonly decoded?: readonly (Decoded | undefined)[]
 }
 
 /** The rows that a model predicts at once. A table stays a dataset if it is sparse or very wide, or if a script gave it so. */
 export type Block = ColumnBlock | ValueBlock | Dataset | GivenBlock | MediaBlock
 
 export interface AnswerOptions {
-  /** The options for a network. */
+  /** The options for a network, or for the text encoder of a pipeline. */
   readonly network?: Omit<PredictOptions, 'onNote'>
   readonly forecast?: { readonly horizon?: number | undefined; readonly level?: number | undefined }
   /** `raw` gives the outputs even of a classifier. `detailed` adds the scores of outliers and the probabilities of clusters. */
@@ -120,6 +126,8 @@ export interface Answerer {
   readonly classes?: Answers['classes'] | undefined
   /** Whether the model gives only the probability of its best class (default: false). */
   readonly givesOnlyBest?: boolean
+  /** Whether the model is a network or contains one, and thus takes a {@link DeviceChoice} (default: false). */
+  readonly canUseGpu?: boolean | undefined
   /** The name of the target column, if the model records it. */
   readonly target?: string | undefined
   /** Starts a check for drift. `load` sets it if the run folder has a profile of the training rows. */
@@ -136,6 +144,14 @@ export function notesFor({ inputs, checkDrift }: Answerer): RowNotes {
   if (inputs.kind !== 'columns') return new RowNotes()
   const unseen = new UnseenWords(inputs.like, inputs.partlyListed)
   return new RowNotes(inputs.like, checkDrift ? [unseen, checkDrift()] : [unseen])
+}
+
+/** @throws {ConfigError} if the model cannot compute as the options say */
+export function requireFitsModel(who: string, { name, canUseGpu }: Answerer, choice: DeviceChoice): void {
+  const expected = 'a network, or a model with text embeddings'
+  if (choice.device === 'gpu' && !canUseGpu)
+    throw new ConfigError(faultText(`${who}: ${name} cannot use a GPU`, expected, 'another model', 'leave out the device'))
+  requireDeviceChoice(who, choice)
 }
 
 /** Predicts a block, and adds its rows to the notes. */

@@ -24,6 +24,7 @@ import { joinedInputs } from '../join-inputs.ts'
 import { type ColumnBlock, isColumnBlock, namedColumns } from '../../data/preprocessing/column-block.ts'
 import { checkedCells } from '../../data/preprocessing/checked-rows.ts'
 import { mediaBatches, mediaOf } from '../media/media-of.ts'
+import type { RowKind } from './gpu-batch-size.ts'
 
 /** The columns, preprocessing and classes of the training rows, if they had any. */
 export type ModelTable = ExportOptions
@@ -34,6 +35,8 @@ export function tableOfRows(data: Dataset): ModelTable {
   const isTable = featureNames?.length === widthOf(data)
   return { ...(classes ? { classes } : {}), ...(isTable ? { columns: tableOf(data).columns } : {}), ...(scaled ? { scaled } : {}) }
 }
+
+export const rowKindOf = (table: ModelTable): RowKind => (table.text ? 'texts' : mediaOf(table) ? 'files' : 'numbers')
 
 /** The conversions of input rows and of predictions for a model with this table. */
 export function rowForm(model: Model, table: ModelTable): RowForm {
@@ -59,6 +62,7 @@ export function rowForm(model: Model, table: ModelTable): RowForm {
   }
   return {
     isPretrained: origin !== undefined,
+    kind: rowKindOf(table),
     ...(text && !predictsTokens(model) && { padding: text.padding }),
     ...(media && { choosesBackend: true, batchSize: imageBatchSize, batches: (rows, batchSize) => mediaBatches(rows, media, batchSize) }),
     read(rows) {

@@ -3,7 +3,7 @@ import { elementsPerSample, outputNamed, elementCount } from '../graph/graph.ts'
 import { type Model, inputType } from '../model.ts'
 import type { Predictions } from '../predictor.ts'
 import { labelProbabilities, scoresOf } from '../scores.ts'
-import type { ModelTable } from './model-rows.ts'
+import { type ModelTable, rowKindOf } from './model-rows.ts'
 import type { Answers } from './prediction.ts'
 import { type Answerer, type AnswerOptions, type Block, columnInputs, type Inputs, type NumberInputs } from './answerer.ts'
 import { generates } from './generation/generates.ts'
@@ -12,6 +12,9 @@ import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { namedInputs } from './match-arrays.ts'
 import { areFiles, mediaOf } from '../media/media-of.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
+import { gpuBatchSize } from './gpu-batch-size.ts'
+import { inferenceGraph } from '../training-graph.ts'
+import { remembered } from '../../data/preprocessing/remembered.ts'
 
 interface Network {
   readonly model: Model
@@ -28,6 +31,9 @@ export function networkClasses({ model, table: { classes, origin, labels, isRegr
   const dims = shape.length - Number(elementsPerSample(shape.slice(0, 1)) === 1)
   return dims === 1 && width > 1 ? upTo(width).map((at) => classes?.[at] ?? at) : undefined
 }
+
+/** The default of the option `batchSize` on a GPU. */
+export const gpuBatchSizeOf = remembered(({ model, table }: Network): number => gpuBatchSize(inferenceGraph(model), rowKindOf(table)))
 
 /** The rows in the form that the method `predict` of a network takes. */
 export const rowsOfBlock = (block: Block): object => ('given' in block ? block.given : 'values' in block ? block.values : block)
@@ -51,13 +57,16 @@ export function networkAnswerer(
     inputs: networkInputs(network),
     task: generates(network) ? 'texts' : table.policy || table.labels || media?.target ? 'other' : classes ? 'classes' : 'values',
     classes,
+    canUseGpu: true,
     async answer(block, options, notes) {
       const given = rowsOfBlock(block)
       if (media && ('files' in block || areFiles(given, media))) {
         const { answerFiles, filesOfRows } = await import('../media/file-answers.ts')
         const named = 'files' in block ? block : { files: filesOfRows(given as unknown[], media) }
         const compute = async (rows: Float32Array) => (await predict(rows as never, options.network, notes)).values
-        const answers = await answerFiles(named, media, options, notes, compute)
+        const { device, batchSize } = options.network ?? {}
+        const gpuRows = device === 'gpu' ? (batchSize ?? gpuBatchSizeOf(network)) : undefined
+        const answers = await answerFiles(named, media, { ...options, gpuRows }, notes, compute)
         return { ...answers, ...meaningOf(answers.values, options) }
       }
       const { shape, values, texts } = await predict(given as never, options.network, notes)

@@ -3,24 +3,26 @@ import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { type KnownOptions, kinds, requireOptions, shown } from '../../base/option-checks.ts'
 import { isDataset } from '../../data/dataset.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
-import { type Answerer, answerBlock, answerer, type Block, type Inputs, notesFor } from './answerer.ts'
+import { type Answerer, answerBlock, answerer, type Block, type Inputs, notesFor, requireFitsModel } from './answerer.ts'
 import { type Prediction, type PredictOptions, predictionsOf, type RowsToPredict } from './prediction.ts'
 import { isNumberList, readRows } from './read-rows.ts'
 import { isConversation } from '../../data/conversation.ts'
+import { deviceOptions } from '../device-choice.ts'
 
-/** Implements `predictRows` for every model. @param known - The options that the model accepts in addition to `signal` and `onNote` */
+/** Implements `predictRows` for every model. @param known - The options that the model accepts in addition to those of all models */
 export async function predictRowsOf(
   owner: { [answerer](): Answerer },
   rows: RowsToPredict,
   options: PredictOptions,
   known: KnownOptions = {},
 ): Promise<Prediction[]> {
-  requireOptions('predictRows', options, { ...known, signal: kinds.signal, onNote: kinds.callback })
+  requireOptions('predictRows', options, { ...known, ...deviceOptions, signal: kinds.signal, onNote: kinds.callback })
   if (typeof rows !== 'string' && (typeof rows !== 'object' || rows === null || rows instanceof Promise))
     throw new ConfigError(`predictRows: the rows cannot be read — expected a list of rows or a dataset, got ${shown(rows)}`)
   const { onNote, minScore, ...network } = options
   throwIfAborted(options.signal)
   const model = owner[answerer]()
+  requireFitsModel('predictRows', model, options)
   const isSeries = model.inputs.kind === 'series'
   const list = (model.task === 'texts' && isConversation(rows) ? [rows] : listOfRows(rows)) as readonly unknown[]
   const count = isDataset(list) ? list.rows : list.length

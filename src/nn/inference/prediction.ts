@@ -34,7 +34,7 @@ export interface Prediction {
 /** A dataset, a list of rows, texts or image files, or a single one of these rows. */
 export type RowsToPredict = TableRows | PlainRow | string
 
-/** Options of `predictRows`. All models accept `signal` and `onNote`. The others are for networks, and other models reject them. */
+/** Options of `predictRows`. All models accept `signal` and `onNote`, and one with text embeddings also a GPU. The others are only for networks. */
 export type PredictOptions = PredictorOptions &
   GenerationOptions & {
     /** Receives each note about the rows, such as a new category (default: a warning, which a model does not repeat). */

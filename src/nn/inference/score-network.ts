@@ -1,16 +1,21 @@
 import { throwIfAborted } from '../../base/abort.ts'
-import { arrayConstructor, type F32 } from '../../base/memory/dtype.ts'
+import type { F32 } from '../../base/memory/dtype.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { unlabelled } from '../../data/rows/unlabelled.ts'
 import { compileByLength } from '../compile-by-length.ts'
-import { parameterPrefix } from '../graph/graph.ts'
 import type { LossName } from '../losses.ts'
 import { type MetricName, metricOf } from '../metrics.ts'
 import { evaluationGraph } from '../training-graph.ts'
-import { rowForm } from './model-rows.ts'
+import { rowForm, rowKindOf } from './model-rows.ts'
 import type { TrainedModel } from './trained-model.ts'
+import type { DeviceChoice } from '../device-choice.ts'
+import type { Graph } from '../graph/graph.ts'
+import type { Model } from '../model.ts'
+import type { CompileWith } from '../runtime/device/for-predictions.ts'
+import { evaluationArrays } from './evaluation-arrays.ts'
+import { gpuBatchSize } from './gpu-batch-size.ts'
 
-const batchSize = 16
+const cpuBatchSize = 16
 
 /** Some rows as the input of a network, with their targets. */
 export interface LabelledBlock {
@@ -19,20 +24,25 @@ export interface LabelledBlock {
   readonly targets: ArrayLike<number>
 }
 
+interface Scoring extends DeviceChoice {
+  readonly loss: LossName
+  readonly metric: MetricName
+  readonly signal: AbortSignal
+}
+
 /** Computes the loss and the metric of a network with one input, as its training does. */
 export async function scoreNetwork(
   { model, values, table }: TrainedModel,
   blocks: AsyncIterable<LabelledBlock> | Iterable<LabelledBlock>,
-  { loss, metric, signal }: { readonly loss: LossName; readonly metric: MetricName; readonly signal: AbortSignal },
+  { loss, metric, signal, device, precision }: Scoring,
 ): Promise<{ readonly loss: number; readonly metric: number }> {
   const { padding } = rowForm(model, table)
-  await using executable = await compileByLength(model, (each) => evaluationGraph(each, loss, metric), padding, { batchSize })
-  const arrays = Object.fromEntries(
-    [...executable.inputs, ...executable.outputs].map(({ name, dtype, length }) => [
-      name,
-      name.startsWith(parameterPrefix) ? (values[name.slice(parameterPrefix.length)] as F32) : new (arrayConstructor(dtype))(length),
-    ]),
-  )
+  const graphOf = (each: Model): Graph => evaluationGraph(each, loss, metric)
+  const gpu = device === 'gpu' && (await import('../runtime/device/for-predictions.ts'))
+  const batchSize = gpu ? gpuBatchSize(graphOf(model), rowKindOf(table)) : cpuBatchSize
+  const compileWith: CompileWith = (chosen) => compileByLength(model, graphOf, padding, { batchSize, ...chosen })
+  await using executable = await (gpu ? gpu.compileForPredictions(Object.values(values) as F32[], compileWith, precision) : compileWith({}))
+  const arrays = evaluationArrays(executable, values)
   const bound = executable.bind(arrays)
   // The last batch repeats its rows, so that the rows without weight are valid, too.
   const fill = (name: string, given: ArrayLike<number>): void =>

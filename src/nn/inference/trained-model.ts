@@ -32,6 +32,7 @@ import type { Prediction, PredictOptions, RowsToPredict } from './prediction.ts'
 import { type Answerer, answerer } from './answerer.ts'
 import { predictRowsOf } from './predict-rows.ts'
 import { isUnseen, peekValues, watchValues } from './unseen-values.ts'
+import { requireDeviceChoice } from '../device-choice.ts'
 
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text, guessParameters: kinds.flag }
@@ -126,6 +127,7 @@ export class TrainedModel implements AsyncDisposable {
   }
 
   async #generate(rows: unknown, options: PredictorOptions & GenerationOptions, say?: (note: string) => void): Promise<Predictions> {
+    if (kinds.object.fits(options)) requireDeviceChoice('predict', options)
     return (await import('./generation/generate.ts')).generate(this, rows, options, say)
   }
 

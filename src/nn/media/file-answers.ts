@@ -6,7 +6,7 @@ import { workAhead } from '../../base/work-ahead.ts'
 import { GrowableArray } from '../../data/growable-array.ts'
 import { fileNouns, inGroups } from '../../data/media/collection.ts'
 import { fileDecoder } from '../../data/media/inputs/index.ts'
-import type { Decoded } from '../../data/media/inputs/input-kind.ts'
+import type { Decoded, Fitting } from '../../data/media/inputs/input-kind.ts'
 import { filesAtOnce, type MediaFile, withRow } from '../../data/media/media-file.ts'
 import { targetKinds } from '../../data/media/targets/index.ts'
 import type { Finding, Media } from '../../data/media/targets/target-kind.ts'
@@ -15,9 +15,11 @@ import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { BrokenFiles } from '../../data/readers/image-file.ts'
 import type { AnswerOptions, MediaBlock, ValueBlock } from '../inference/answerer.ts'
 import type { AnsweredFile, Answers } from '../inference/prediction.ts'
+import { availableCores } from '../../base/memory/machine.ts'
+import { upTo } from '../../base/up-to.ts'
 
-/** The number of files that are in memory at once. */
-const groupRows = 16
+/** The number of files that are in memory at once, unless a GPU computes them. */
+const usualGroupRows = 16
 
 /** The rows of a script: paths, the bytes of files, or objects that have one of these in the column of training. */
 export function filesOfRows(rows: readonly unknown[], { input, column = input.kind }: Media): MediaFile[] {
@@ -48,22 +50,35 @@ function networkInput(parts: Decoded['parts']): Float32Array {
   return values
 }
 
-/** @param compute - Gives the outputs for rows of numbers */
+/** How {@link answerFiles} decodes a long recording. */
+export function fittingOf({ target }: Media, form: AnswerOptions['form']): Fitting {
+  return target?.kind !== 'text' ? 'loudest' : form === 'raw' ? 'whole' : 'cut'
+}
+
+/**
+ * @param options - `gpuRows` is the batch size, if a GPU computes the rows
+ * @param compute - Gives the outputs for rows of numbers
+ */
 export async function answerFiles(
-  { files, skipsBroken }: Omit<MediaBlock, 'rows'>,
-  { input, target }: Media,
-  { form, minScore }: AnswerOptions,
+  { files, skipsBroken, decoded: ahead = [] }: Omit<MediaBlock, 'rows'>,
+  media: Media,
+  { form, minScore, gpuRows }: AnswerOptions & { readonly gpuRows?: number | undefined },
   notes: RowNotes,
   compute: (rows: Float32Array) => Promise<Float32Array>,
 ): Promise<Answers> {
+  const { input, target } = media
   const interpret = target && form !== 'raw' ? targetKinds[target.kind].decode : undefined
-  const decode = fileDecoder(input, target?.kind !== 'text' ? 'loudest' : interpret ? 'cut' : 'whole')
+  const decode = fileDecoder(input, fittingOf(media, form))
+  const decodeAt = async (at: number): Promise<Decoded> => ahead[at] ?? (await withRow(files[at]!, () => decode(files[at]!)))
+  // A GPU leaves the cores idle, so the decoder may use all its threads.
+  const [groupRows, atOnce] = gpuRows === undefined ? [usualGroupRows, filesAtOnce] : [gpuRows, Math.max(filesAtOnce, availableCores())]
   const broken = new BrokenFiles({ noun: fileNouns[input.kind], isStrict: !skipsBroken })
   const [values, findings, answered] = [new GrowableArray('float32'), [] as Finding[], [] as AnsweredFile[]]
   const silent: string[] = []
-  for (const group of inGroups(files, groupRows)) {
+  for (const group of inGroups(upTo(files.length), groupRows)) {
     const rows: (Decoded & AnsweredFile)[] = []
-    for (const [file, decoding] of workAhead(group, filesAtOnce, (each) => withRow(each, () => decode(each)))) {
+    for (const [at, decoding] of workAhead(group, atOnce, decodeAt)) {
+      const file = files[at]!
       const decoded = await broken.skip(file.path, decoding)
       if (decoded) rows.push({ ...decoded, file })
     }

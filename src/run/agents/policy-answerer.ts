@@ -13,6 +13,7 @@ export function policyAnswerer(network: Answerer, { actions, bounds }: PolicyJSO
     inputs: network.inputs,
     task: 'other',
     classes,
+    canUseGpu: network.canUseGpu,
     async answer(block, options, notes) {
       const output = await network.answer(block, { ...options, form: 'raw' }, notes)
       if (options.form === 'raw') return output

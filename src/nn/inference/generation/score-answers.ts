@@ -7,9 +7,11 @@ import type { Example } from '../../pretrained/chat/example-tokens.ts'
 import { type Answerer, answerBlock } from '../answerer.ts'
 import type { GenerationOptions } from './generation-options.ts'
 import type { ScoreOptions } from './score-tokens.ts'
+import { deviceOf } from '../../device-choice.ts'
+import { mostGpuRows } from '../gpu-batch-size.ts'
 
 /** The progress moves after this many prompts. */
-const blockRows = 64
+const cpuBlockRows = 64
 
 /**
  * Answers each prompt once, with greedy decoding. The rows with the same prompt are its references.
@@ -29,7 +31,8 @@ export async function scoreAnswers(
   for (const { prompt, answer } of pairs) cached(references, prompt, () => []).push(answer.trim() || ' ')
   const prompts = [...references.keys()]
   const answers = new Map<string, string>()
-  const network = { temperature: 0, intraOpThreads, ...present({ signal, tokens }) }
+  const network = { temperature: 0, intraOpThreads, ...deviceOf(options), ...present({ signal, tokens }) }
+  const blockRows = options.device === 'gpu' ? mostGpuRows.texts : cpuBlockRows
   for (let start = 0; start < prompts.length; start += blockRows) {
     const values = prompts.slice(start, start + blockRows)
     const { texts = [] } = await answerBlock(model, { rows: values.length, values }, { network }, notes)

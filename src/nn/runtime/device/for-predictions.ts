@@ -1,36 +1,66 @@
-/** Compiles a graph for predictions on a GPU. Its parameters stay there until it is closed. */
+/** Compiles graphs for predictions and scores on a GPU. */
 import type { NumericArray } from '../../../base/memory/dtype.ts'
 import { note } from '../../../base/warn.ts'
-import { thisWorker } from '../../../data/splits/this-worker.ts'
+import { placeOfThisWorker, thisWorker } from '../../../data/splits/this-worker.ts'
 import { parameterPrefix } from '../../graph/graph.ts'
+import type { Precision } from '../choice/driver-plan.ts'
 import type { CompileOptions } from '../compile.ts'
 import type { Bound, Buffers, Executable } from '../executable.ts'
 import { Mirror } from './mirror.ts'
 import { openDevice } from './open-device.ts'
 
-/** @param compileWith - Compiles the graph with these options @throws {BackendError} BACKEND without a plugin or a GPU */
+/** Compiles a graph with these options. */
+export type CompileWith = (options: Pick<CompileOptions, 'plan' | 'device'>) => Promise<Executable>
+
+const isFrozen = (input: string): boolean => input.startsWith(parameterPrefix)
+
+/** The parameters of a model on the GPU of this worker. All its graphs share them, and they stay there until it is closed. */
+export class ModelOnDevice implements AsyncDisposable {
+  readonly #mirror: Mirror
+  readonly #precision: Precision
+
+  /** @throws {BackendError} BACKEND without a plugin or a GPU */
+  constructor(parameters: readonly NumericArray[], precision: Precision = 'float32') {
+    this.#mirror = new Mirror(openDevice(placeOfThisWorker()), thisWorker.id <= 0 ? note : undefined)
+    this.#precision = precision
+    for (const values of parameters) this.#mirror.keep(values)
+  }
+
+  async compile(compileWith: CompileWith): Promise<Executable> {
+    const mirror = this.#mirror
+    const executable = await compileWith({ plan: { driver: 'xla', precision: this.#precision }, device: { mirror, isFrozen } })
+    function bind(buffers: Buffers): Bound {
+      const bound = executable.bind(buffers)
+      return {
+        async run() {
+          await bound.run()
+          mirror.log.endStep('batch')
+        },
+      }
+    }
+    return { ...executable, bind }
+  }
+
+  close(): Promise<void> {
+    return this.#mirror.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}
+
+/** For a model with one executable, which then owns the parameters. @throws {BackendError} BACKEND without a plugin or a GPU */
 export async function compileForPredictions(
   parameters: readonly NumericArray[],
-  compileWith: (options: Pick<CompileOptions, 'plan' | 'device'>) => Promise<Executable>,
+  compileWith: CompileWith,
+  precision?: Precision,
 ): Promise<Executable> {
-  const mirror = new Mirror(openDevice(thisWorker.place ?? { worker: Math.max(0, thisWorker.id) }), thisWorker.id <= 0 ? note : undefined)
-  for (const values of parameters) mirror.keep(values)
-  const executable = await compileWith({
-    plan: { driver: 'xla' },
-    device: { mirror, isFrozen: (input) => input.startsWith(parameterPrefix) },
-  })
-  function bind(buffers: Buffers): Bound {
-    const bound = executable.bind(buffers)
-    return {
-      async run() {
-        await bound.run()
-        mirror.log.endStep('batch')
-      },
-    }
-  }
+  const model = new ModelOnDevice(parameters, precision)
+  const executable = await model.compile(compileWith)
   async function close(): Promise<void> {
     await executable.close()
-    await mirror.close()
+    await model.close()
   }
-  return { ...executable, bind, close, [Symbol.asyncDispose]: close }
+  return { ...executable, close, [Symbol.asyncDispose]: close }
 }
