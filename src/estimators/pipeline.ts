@@ -26,7 +26,7 @@ import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import { isEmptyList, noRows, type PartialTarget, type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type ModelNotes, packModel, registerModels, unpackModel } from './registry.ts'
 import type { GroupedFitOptions } from './model-selection/groups.ts'
-import { LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts'
+import { fittedEncoders, LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts'
 import { preparationFor } from './preparation-for.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 import { foldRuleOf, setFoldRule } from '../data/rows/fold-rule.ts'
@@ -38,6 +38,7 @@ import { estimatorRows } from './estimator-answers.ts'
 import { onSummarised, type TimedOptions } from '../run/options/time-stages.ts'
 import { shareOutPasses } from '../run/prepare/use-workers.ts'
 import { DateDifference, DateParts, MissingIndicator } from '../data/preprocessing/derived-columns.ts'
+import { withEncoderDevice } from '../data/preprocessing/embedding/encoder-device.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -132,7 +133,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
 
   /** Predicts one object for each row, as every model does. The rows are raw, and their columns are matched by name. */
   async predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
-    if (isEmptyList(rows)) return (this.#fitted?.last ?? this.#last).predictRows(rows, options)
+    if (isEmptyList(rows) && options?.device !== 'gpu') return (this.#fitted?.last ?? this.#last).predictRows(rows, options)
     const [first] = this.#known.before
     const last = this.estimator_
     // The methods that a user's subclass overrides know no blocks.
@@ -327,9 +328,11 @@ const answererOf = remembered(({ before, last }: Fitted<AnyEstimator>): Answerer
   const inputs = first instanceof Transformer ? columnInputs(first.fitted, first.fitted.dtype) : first[answerer]().inputs
   const answer: Answerer['answer'] = (block, options, notes) => {
     const rows = first instanceof Transformer && isColumnBlock(block) ? block : (estimatorRows(block, inputs) as RawRows)
-    return last[answerer]().answer(throughSteps(before, rows), options, notes)
+    const prepared = withEncoderDevice(options.network ?? {}, () => throughSteps(before, rows))
+    return last[answerer]().answer(prepared, options, notes)
   }
-  return { name, inputs, task, classes, answer }
+  const canUseGpu = before.some((step) => step instanceof Transformer && fittedEncoders(step.fitted.parts).length > 0)
+  return { name, inputs, task, classes, canUseGpu, answer }
 })
 
 /** @param x - May be a block only if the first step is a transformer */

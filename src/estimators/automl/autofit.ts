@@ -21,6 +21,8 @@ import { fitStateFile } from '../workflow/fit-state.ts'
 import { StageClock, type StageTime } from '../../base/stage-clock.ts'
 import type { Ranker } from '../ranking/ranker.ts'
 import type { LinkPredictor } from '../links/link-predictor.ts'
+import { deviceOptions } from '../../nn/device-choice.ts'
+import { withEncoderDevice } from '../../data/preprocessing/embedding/encoder-device.ts'
 
 export type { AutofitOptions }
 
@@ -71,6 +73,7 @@ type TaskResult<Model, Kept extends keyof AutofitResult = never> = { readonly mo
 const known: KnownOptions = {
   ...spreadOptions,
   ...runOptions,
+  ...deviceOptions,
   minutes: kinds.positive,
   trials: kinds.count,
   estimators: { expected: 'a list of ids, such as ["random-forest", "svm"]', fits: (ids) => Array.isArray(ids) && ids.length > 0 },
@@ -160,7 +163,7 @@ async function fitTable(
   if (fit.files?.model.error) warn(fit.files.model.error.message)
   const { model, warnings, parts, search } = fit
   clock.enter('score')
-  const testScores = await testScoresOf(fit)
+  const testScores = await withEncoderDevice(options, () => testScoresOf(fit))
   const explainRows: AutofitResult['explain'] = (rows, more) => explain(model, rows, { background: parts.all, ...more })
   const result = {
     model: fit.complete,

@@ -13,6 +13,8 @@ export const notForForecasts = [
   'weight',
   'embed',
   'embedColumns',
+  'device',
+  'precision',
   'system',
   'systemOptions',
   'onProgress',

@@ -82,7 +82,8 @@ function timed(options: FitOptions, clock: StageClock): FitOptions & TimedOption
 
 /** Checks whether one estimator could be fitted on `factor` times the rows of `first`. @throws {MemoryError} if not */
 export async function requireRoom(first: Dataset, factor: number, options: WorkflowOptions): Promise<void> {
-  const { estimator: id, set, split, test = 0, refit, embed: _, embedColumns: __, weight: ___, workers = 1, ...how } = options
+  const { embed, embedColumns, device, precision, ...ofFit } = options
+  const { estimator: id, set, split, test = 0, refit, weight: _, workers = 1, ...how } = ofFit
   if (id === undefined) return
   const sample = holdOut(first, { split }).all
   const { estimator, task } = chooseEstimator(id, sample, set, how.seed)

@@ -45,7 +45,8 @@ export async function inStages<Candidate, Judged, Model extends { save(path: str
  * @throws The reason of an aborted `signal`, and the errors of the first fit
  */
 export async function runStages(place: RowPlace, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
-  const { estimator, split, test, weight, embed, embedColumns, refit = true, task: __, within, flags: _, out, resume, ...others } = options
+  const { embed, embedColumns, device, precision, ...ofFit } = options
+  const { estimator, split, test, weight, refit = true, task: __, within, flags: _, out, resume, ...others } = ofFit
   const { table, task } = place
   const clock = listener.clock ?? new StageClock('hold out')
   clock.enter('hold out')

@@ -6,6 +6,7 @@ import { runStages } from './run-stages.ts'
 import { rowsHere } from './rows-here.ts'
 import { requireTaskOptions } from './task-options.ts'
 import type { Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
+import { withEncoderDevice } from '../../data/preprocessing/embedding/encoder-device.ts'
 
 /**
  * The workflow of `autofit` and `tutti fit`, for rows that this process can read. It searches for a model, or fits one estimator.
@@ -16,7 +17,7 @@ export async function runWorkflow(table: Dataset, options: WorkflowOptions, list
   if (hasOnlyHosts(options)) await checkHostsOf(options, options.signal)
   // The table may have been generated, or read without options for workers.
   using _passes = shareOutPasses(table, { ...options, workers: options.workers ?? 'auto' })
-  return await runStages(place, options, listener)
+  return await withEncoderDevice(options, () => runStages(place, options, listener))
 }
 
 async function placeFor(table: Dataset, options: WorkflowOptions): Promise<RowPlace> {

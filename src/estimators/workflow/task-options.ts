@@ -2,16 +2,20 @@ import { ConfigError } from '../../base/errors.ts'
 import { parseSplit } from '../model-selection/split-rule.ts'
 import { estimatorClasses } from './choose-estimator.ts'
 import type { WorkflowOptions } from './workflow.ts'
+import { requireDeviceChoice } from '../../nn/device-choice.ts'
 
 const tasks = {
   ranking: { learns: 'values', model: 'a regressor', heldOut: 'queries', refused: ['weight'] },
   links: { learns: 'classes', model: 'a classifier', heldOut: 'edges', refused: ['weight', 'embed', 'positive'] },
 } as const
 
-/** @throws {ConfigError} for an option that does not suit `task` */
+/** @throws {ConfigError} for an option that does not suit `task`, or a GPU without an encoder */
 export function requireTaskOptions(options: WorkflowOptions): void {
   const { task, within, estimator, split, metric } = options
   if (within !== undefined && task !== 'ranking') throw new ConfigError('within: it names the queries of a ranking (add the task ranking)')
+  if (options.device === 'gpu' && options.embed === undefined)
+    throw new ConfigError('device: estimators cannot use a GPU — expected a text encoder in embed, got none (leave out the device)')
+  requireDeviceChoice('fit', options)
   if (task === undefined) return
   const { learns, model, heldOut, refused } = tasks[task]
   const unused = refused.find((name) => options[name] !== undefined)

@@ -10,9 +10,13 @@ import type { EarlyRefit } from './early-refit.ts'
 import type { FitFiles, FitFolder } from './fit-folder.ts'
 import type { Judgement } from './judge.ts'
 import type { StageClock, StageTime } from '../../base/stage-clock.ts'
+import type { DeviceChoice } from '../../nn/device-choice.ts'
 
-/** Options of `autofit`. In a search, `workers` is the number of trials that run at once (default: one per core). */
-export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'seed'>, SpreadOptions, RunOptions {
+/**
+ * Options of `autofit`. In a search, `workers` is the number of trials that run at once (default: one per core).
+ * `device` and `precision` apply to the encoder of `embed`.
+ */
+export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'seed'>, SpreadOptions, RunOptions, DeviceChoice {
   /** A pretrained encoder, `hf:NAME` or a folder, whose embeddings of free text are used instead of TF-IDF weights (default: none). */
   readonly embed?: string | undefined
   /** The names of the columns to embed (default: all columns of free text). */

@@ -8,8 +8,13 @@ import { isOfHead } from '../adapt.ts'
 import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
 import type { TrainedModel } from './trained-model.ts'
 import type { ModelFolder } from '../pretrained/hub/model-folder.ts'
+import { thisWorker } from '../../data/splits/this-worker.ts'
+import type { PredictorOptions } from '../predictor.ts'
+import { watchValues } from './unseen-values.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
-const { source, received, maxTokens, isLegacy, port, sent } = workerData as EncoderSetup
+const { source, received, maxTokens, isLegacy, place, port, sent } = workerData as EncoderSetup
+thisWorker.place = place
 let encoder: TrainedModel | undefined
 const files = new Map<string, string>()
 
@@ -25,7 +30,7 @@ async function load(): Promise<TrainedModel> {
   const { TrainedModel } = await import('./trained-model.ts')
   const options: PretrainedOptions = { ...(maxTokens && { maxTokens }), onProgress: (progress) => send({ progress }) }
   const { model, values, table } = await readPretrained(await openFolder(options), options, isLegacy)
-  const loaded = new TrainedModel(model, values, table)
+  const loaded = watchValues(new TrainedModel(model, values, table))
   const got = otherKind(loaded)
   if (got === undefined) return loaded
   const what = `TextEmbedder: ${loaded.table.origin!.name} gives no text embeddings`
@@ -63,9 +68,11 @@ async function answer(request: EncoderRequest): Promise<Encoded | undefined> {
     return undefined
   }
   encoder ??= await load()
-  const { values } = await encoder.predict(request.texts, { intraOpThreads: request.threads })
+  const { values } = await encoder.predict(request.texts, request.computing as PredictorOptions)
   return { origin: encoder.table.origin!, files, values }
 }
+
+forwardWarnings((warning) => send({ warning }))
 
 // The caller is blocked, so it would not see the event `error` of this thread.
 process.on('uncaughtException', (error) => send({ error: errorToJSON(error) }))

@@ -7,9 +7,10 @@ import { readingOptions, runOptions, sharedFlags, tableOf } from '../../options/
 import { isSystemFile } from '../../options/user-system.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
+import type { DeviceChoice } from '../../../nn/device-choice.ts'
 
 /** The parsed flags of `tutti fit`. */
-export interface FitFlags extends FolderFlags, GroupFlags, Readonly<Record<string, unknown>> {
+export interface FitFlags extends FolderFlags, GroupFlags, DeviceChoice, Readonly<Record<string, unknown>> {
   /** One id, or several with commas. */
   readonly estimator?: string
   readonly minutes?: number

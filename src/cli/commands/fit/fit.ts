@@ -16,6 +16,8 @@ import { argument, camelCase, numberIn, parseCount, parseSetting, repeatable } f
 import { addSeriesFlags, seriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
+import { addDeviceFlags } from '../../options/device-flags.ts'
+import { present } from '../../../base/present.ts'
 
 /** From a tenth of a second to a week. */
 const minutes = numberIn({ min: 0.001, max: 10_080 })
@@ -82,6 +84,7 @@ export const addFit: AddCommand = (program, context) => {
       text.split(',').map((name) => name.trim()),
     )
     .option('--no-refit', 'save the model that was scored, instead of fitting it again on all rows')
+  addDeviceFlags(command, 'the encoder of --embed')
   const options = shared.map((each) => (each.name === 'workers' ? { ...each, doc: each.doc.replace(': 1)', ': auto)') } : each))
   addSeriesFlags(addOptions(command, options))
     .optionsGroup('Search:')
@@ -175,14 +178,15 @@ function flagsOf(flags: FitFlags, command: Command): FitFlags {
   }
   const saved = savedFlags(resume)
   const typed = Object.entries(portable(flags)).filter(([name]) => command.getOptionValueSource(name) === 'cli')
-  const free = ['resume', 'save', 'refit', 'json', ...ofRun.map(({ name }) => name).filter((name) => name !== 'seed')]
+  const free = ['resume', 'save', 'refit', 'json', 'device', ...ofRun.map(({ name }) => name).filter((name) => name !== 'seed')]
   if (flags.resumeOrStart) free.push('resumeOrStart', 'out')
   const changed = typed.find(([name, value]) => !free.includes(name) && JSON.stringify(value) !== JSON.stringify(saved[name]))
   if (changed)
     throw new ConfigError(
       `resume: ${flagOf(changed[0])} differs from the first part — expected the same value (leave it out, or start a new fit)`,
     )
-  const { fault: _, ...earlier } = saved
+  const { fault: _, precision, ...others } = saved
+  const earlier = flags.device === 'cpu' ? others : { ...others, ...present({ precision }) }
   return { ...earlier, ...Object.fromEntries(typed), resume } as FitFlags
 }
 

@@ -94,8 +94,9 @@ export async function showFinishedFit({ out: dir = '', save }: FitFlags, output:
 /** Converts the flags to options of the workflow. @throws {ConfigError} for an unknown estimator */
 export async function optionsOf(flags: FitFlags, settings: RunSettings): Promise<WorkflowOptions> {
   const { split, test, weight, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
+  const { device, precision } = flags
   const set = Object.fromEntries(flags.set ?? [])
-  const given = present({ seed: settings.seed, task: workflowTask(flags), within: flags.within })
+  const given = present({ seed: settings.seed, task: workflowTask(flags), within: flags.within, device, precision })
   const common = { ...spreadOf(settings), ...given, split, test, weight, refit, embed, embedColumns, set }
   const estimators = flags.estimator?.split(',').map((each) => each.trim())
   for (const id of estimators ?? []) estimatorClasses(id)

@@ -10,6 +10,9 @@ import { BackendError, type ErrorJSON, errorFromJSON } from '../../../base/error
 import { processState } from '../../../base/memory/once-a-process.ts'
 import type { Origin } from '../../origin.ts'
 import { type EncoderFiles, receivedEncoder } from './sent-encoders.ts'
+import { warn } from '../../../base/warn.ts'
+import { type DevicePlace, placeOfThisWorker } from '../../splits/this-worker.ts'
+import type { EncoderDevice } from './encoder-device.ts'
 
 /** How an encoder is read. */
 export interface EncoderOptions {
@@ -23,6 +26,8 @@ export interface EncoderSetup extends EncoderOptions {
   readonly source: string
   /** The driver's files, which replace those of `source`. */
   readonly received: EncoderFiles | undefined
+  /** The place of the calling worker, whose GPU the thread uses. */
+  readonly place: DevicePlace
   readonly port: MessagePort
   /** One counter, which the thread increments after each message. */
   readonly sent: Int32Array
@@ -35,8 +40,15 @@ export interface Encoded {
   readonly values: Float32Array
 }
 
-export type EncoderRequest = { readonly texts: readonly string[]; readonly threads: number } | 'close'
-export type EncoderReply = { readonly progress: DataProgress } | { readonly error: ErrorJSON } | { readonly result: Encoded | undefined }
+/** The options of the encoder's predictor. */
+export type Computing = EncoderDevice | { readonly intraOpThreads: number }
+
+export type EncoderRequest = { readonly texts: readonly string[]; readonly computing: Computing } | 'close'
+export type EncoderReply =
+  | { readonly progress: DataProgress }
+  | { readonly warning: string }
+  | { readonly error: ErrorJSON }
+  | { readonly result: Encoded | undefined }
 
 /** A blocked caller gets no event if the thread is killed, so it waits at most this long for each message. */
 const silenceMs = 900_000
@@ -54,15 +66,22 @@ export class EncoderThread {
     // Create the shared state of `onceAProcess` first, so that the new thread inherits it.
     processState()
     const { port1, port2: port } = new MessageChannel()
-    const workerData: EncoderSetup = { ...options, source, received: receivedEncoder(source), port, sent: this.#sent }
+    const workerData: EncoderSetup = {
+      ...options,
+      source,
+      received: receivedEncoder(source),
+      place: placeOfThisWorker(),
+      port,
+      sent: this.#sent,
+    }
     this.#port = port1
     this.#worker = new Worker(entry, { workerData, transferList: [port], execArgv: [] })
     this.#worker.on('error', () => undefined).unref()
   }
 
   /** @param onProgress - Receives the progress of downloads */
-  encode(texts: readonly string[], threads: number, onProgress?: (progress: DataProgress) => void): Encoded {
-    return this.#ask({ texts, threads }, onProgress)!
+  encode(texts: readonly string[], computing: Computing, onProgress?: (progress: DataProgress) => void): Encoded {
+    return this.#ask({ texts, computing }, onProgress)!
   }
 
   /** Frees the model. Can be called more than once. */
@@ -87,7 +106,8 @@ export class EncoderThread {
       }
       if ('error' in reply) throw errorFromJSON(reply.error)
       if ('result' in reply) return reply.result
-      onProgress?.(reply.progress)
+      if ('warning' in reply) warn(reply.warning)
+      else onProgress?.(reply.progress)
     }
   }
 

@@ -4,9 +4,10 @@ import { isMainThread } from 'node:worker_threads'
 import type { DataProgress } from '../../read-context.ts'
 import { closedWithRun } from '../../../base/memory/run-scope.ts'
 import type { Origin } from '../../origin.ts'
-import { type Encoded, type EncoderOptions, EncoderThread } from './encoder-thread.ts'
+import { type Computing, type Encoded, type EncoderOptions, EncoderThread } from './encoder-thread.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
 import { type EncoderFiles, receivedEncoder } from './sent-encoders.ts'
+import { encoderGpu } from './encoder-device.ts'
 
 /** Identifies an encoder in a saved model, which does not contain its weights. */
 export interface EncoderFacts {
@@ -31,6 +32,8 @@ const probeValues = 16
 const recentTexts = 20_000
 /** The most texts and characters in one request to the thread. Progress is reported between requests. */
 const largestRequest = { texts: 256, characters: 50_000 } as const
+/** The texts in one request to a GPU. They fill whole batches. */
+const gpuRequestTexts = 2048
 /** Each encoder has a thread and its weights, so only this many are kept. */
 const mostEncoders = 4
 
@@ -44,7 +47,8 @@ export class Encoder {
   /** The name that it was opened with, and its exact version. */
   readonly #keys: readonly string[]
   readonly #options: EncoderOptions
-  readonly #vectors = new Map<string, Float32Array>()
+  /** A GPU has the results of the CPU, unless it has a lower precision. */
+  readonly #byPrecision = new Map<string, Map<string, Float32Array>>()
   /** The number of distinct texts in each training column. */
   readonly #reserved = new Map<string, number>()
   #source: string
@@ -69,12 +73,16 @@ export class Encoder {
   private constructor(name: string, options: EncoderOptions, onProgress?: (progress: DataProgress) => void) {
     this.#source = name
     this.#options = options
-    const { origin, files, values } = this.#encode([probeText], defaultThreads(), onProgress)
+    const { origin, files, values } = this.#encode([probeText], { intraOpThreads: defaultThreads() }, onProgress)
     this.#source = origin.commit === undefined ? (receivedEncoder(name)?.source ?? resolve(name)) : `${origin.name}@${origin.commit}`
     this.files = { source: this.#source, origin, files }
     this.#keys = [name, this.#source].map((each) => keyOf(each, options))
     const probe = [...unitLength(values).subarray(0, probeValues)]
     this.facts = { source: this.#source, origin, width: values.length, probe, ...(!options.isLegacy && { version }) }
+  }
+
+  get #vectors(): Map<string, Float32Array> {
+    return this.#byPrecision.getOrInsertComputed(encoderGpu()?.precision ?? 'float32', () => new Map())
   }
 
   /** Makes room to remember all texts of a training column. */
@@ -85,24 +93,26 @@ export class Encoder {
   /** The embedding of each text, with length 1. The caller must not change them. */
   vectorsOf(texts: readonly string[]): Float32Array[] {
     for (const _ of this.compute(texts));
-    const vectors = texts.map((text) => this.#vectors.get(text)!)
+    const known = this.#vectors
+    const vectors = texts.map((text) => known.get(text)!)
     const room = [...this.#reserved.values()].reduce((sum, count) => sum + count, recentTexts)
-    for (const oldest of this.#vectors.keys()) {
-      if (this.#vectors.size <= room) break
-      this.#vectors.delete(oldest)
+    for (const oldest of known.keys()) {
+      if (known.size <= room) break
+      known.delete(oldest)
     }
     return vectors
   }
 
   /** Computes the embeddings that are not remembered, and yields the progress in texts. */
   *compute(texts: Iterable<string>, threads = defaultThreads()): Generator<{ readonly done: number; readonly total: number }> {
+    const [known, gpu] = [this.#vectors, encoderGpu()]
     // A batch is padded to its longest text, so texts of similar length go together.
-    const missing = [...new Set(texts)].filter((text) => !this.#vectors.has(text)).sort((a, b) => a.length - b.length)
+    const missing = [...new Set(texts)].filter((text) => !known.has(text)).sort((a, b) => a.length - b.length)
     const { width } = this.facts
     for (let done = 0; done < missing.length;) {
-      const some = nextRequest(missing, done)
-      const { values } = this.#encode(some, threads)
-      for (const [at, text] of some.entries()) this.#vectors.set(text, unitLength(values.subarray(at * width, (at + 1) * width)))
+      const some = gpu ? missing.slice(done, done + gpuRequestTexts) : nextRequest(missing, done)
+      const { values } = this.#encode(some, gpu ?? { intraOpThreads: threads })
+      for (const [at, text] of some.entries()) known.set(text, unitLength(values.subarray(at * width, (at + 1) * width)))
       done += some.length
       yield { done, total: missing.length }
     }
@@ -115,11 +125,11 @@ export class Encoder {
     thread?.close()
   }
 
-  #encode(texts: readonly string[], threads: number, onProgress?: (progress: DataProgress) => void): Encoded {
+  #encode(texts: readonly string[], computing: Computing, onProgress?: (progress: DataProgress) => void): Encoded {
     if (this.#thread === undefined) closedWithRun({ close: async () => this.release() })
     this.#thread ??= new EncoderThread(this.#source, this.#options)
     try {
-      return this.#thread.encode(texts, threads, onProgress)
+      return this.#thread.encode(texts, computing, onProgress)
     } catch (error) {
       this.release()
       throw error
