@@ -14,12 +14,13 @@ import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import { type AnswerTask, startAnswering } from '../predict/jobs/answer-task.ts'
 import { RowJob } from '../predict/jobs/row-job.ts'
 import type { Source } from '../predict/jobs/sources.ts'
-import { blocksOfFiles, requireOneGood } from '../predict/media-blocks.ts'
+import { blocksOfFiles, filesPerBlock, requireOneGood } from '../predict/media-blocks.ts'
 import { openNetwork } from '../predict/open-answerer.ts'
 import { type FileScores, type Judged, judges } from './judges.ts'
+import { type DeviceChoice, deviceOf } from '../../nn/device-choice.ts'
 
 /** The average precision needs the unlikely boxes, too. */
-export const forScores: AnswerOptions = { minScore: 0.01 }
+export const forScores = (choice: DeviceChoice): AnswerOptions => ({ minScore: 0.01, network: deviceOf(choice) })
 
 type JudgedFile = Judged & { readonly example: Example }
 
@@ -44,12 +45,13 @@ export interface ScoredFiles extends FileScores {
   readonly rows: readonly JudgedFile[]
 }
 
-/** @param job - Its options must be {@link forScores} */
+/** @param job - Its options must be those of {@link forScores} */
 export async function scoreFiles(job: RowJob, { name, target: kind, examples, skipsBroken }: Collection): Promise<ScoredFiles> {
   const rows: JudgedFile[] = []
   const { media } = job.opened.answerer.inputs as FileInputs
   if (skipsBroken) await requireOneGood(examples, media)
-  const source: Source = { path: name, blocks: (context) => blocksOfFiles(examples, context, { skipsBroken }) }
+  const blockRows = filesPerBlock(job.device)
+  const source: Source = { path: name, blocks: (context) => blocksOfFiles(examples, context, { blockRows, skipsBroken }) }
   for await (const some of job.answer(judgeFiles, { kind }, [source])) rows.push(...some)
   const tallies = rows.map(({ tally }) => tally)
   return { ...judges[kind].sum(tallies, media.target!), kind, rows }
@@ -65,13 +67,15 @@ export async function scoreRunOnFiles(
   collection: Collection,
   numLearned: number,
   options: SpreadOptions,
-  { signal, onEvent }: RunOptions,
+  { signal, onEvent, ...choice }: RunOptions & DeviceChoice,
 ) {
   const { name, test = [] } = collection
   onEvent?.({ type: 'scoring', message: 'scoring the test files' })
   await using opened = await openNetwork(model, {})
-  const spread = test.length < manyFiles ? { workers: 1 } : pickWorkerOptions(options)
-  await using job = new RowJob(opened, { spread, asked: forScores, signal, onGuess: warn })
+  // A run may have more workers than GPUs, but each GPU needs only one copy of the model.
+  const asInRun = choice.device !== 'gpu' || (options.hosts ?? options.hostsFrom) !== undefined
+  const spread = test.length < manyFiles ? { workers: 1 } : asInRun ? pickWorkerOptions(options) : {}
+  await using job = new RowJob(opened, { spread, asked: forScores(choice), signal, onGuess: warn })
   const scored = await scoreFiles(job, { ...collection, examples: test })
   if (options.out !== undefined) {
     const { filesPage } = await import('./files-page.ts')

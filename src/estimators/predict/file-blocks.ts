@@ -16,6 +16,7 @@ import { textBlocks } from './text-blocks.ts'
 import { meaningOf } from '../../data/preprocessing/table.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
+import { mostGpuRows } from '../../nn/inference/gpu-batch-size.ts'
 
 /** All decisions about a table that depend on more than one of its splits. Plain data. */
 export type FilePlan = { readonly path: string } & (
@@ -25,18 +26,18 @@ export type FilePlan = { readonly path: string } & (
 )
 
 /** The texts of a block are sorted by length, so a larger block needs less padding. But the progress moves only between blocks. */
-const textRows = 512
+const textRows = { cpu: 512, gpu: 16 * mostGpuRows.texts }
 /** Prompts take seconds, so a block is one batch. */
-const promptRows = 16
+const promptRows = { cpu: 16, gpu: mostGpuRows.texts }
 
 /** @throws {ConfigError} for an option that does not apply to the model */
 export async function* fileBlocks(file: string, model: Answerer, reading: FileReading, context: FileContext): AsyncGenerator<FileBlock> {
   const { inputs, task } = model
-  const { batchSize } = reading
+  const { batchSize, device = 'cpu' } = reading
   const { notes, onGuess, ...plain } = context
   if (inputs.kind === 'files') return yield* (await import('./media-blocks.ts')).mediaBlocks(file, inputs.media, reading, context)
   if (inputs.kind === 'texts') {
-    const blockRows = task === 'texts' ? (batchSize ?? promptRows) : Math.max(textRows, batchSize ?? 0)
+    const blockRows = task === 'texts' ? (batchSize ?? promptRows[device]) : Math.max(textRows[device], batchSize ?? 0)
     return yield* textBlocks(
       file,
       { ...reading, ...inputs, trainedOn: inputs.column, blockRows, note: (line) => onGuess?.(line), notes },

@@ -5,6 +5,7 @@ import type { ReadContext } from '../../data/read-context.ts'
 import type { Block } from '../../nn/inference/answerer.ts'
 import type { KeptRow } from './kept-columns.ts'
 import type { RowOptions } from './row-blocks.ts'
+import type { DeviceChoice } from '../../nn/device-choice.ts'
 
 /** The options for reading that training has, too. */
 export const layoutFlags = ['sheet', 'headerRow', 'encoding', 'dates']
@@ -23,6 +24,8 @@ export interface FileReading extends Pick<RowOptions, 'sheet' | 'headerRow' | 'e
   readonly text?: string | undefined
   /** The number of rows that the model computes at once (default: chosen for the kind of input). */
   readonly batchSize?: number | undefined
+  /** A GPU gets larger blocks. */
+  readonly device?: DeviceChoice['device']
 }
 
 export interface FileContext extends ReadContext {

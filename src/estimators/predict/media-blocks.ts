@@ -19,9 +19,10 @@ import { noteOfOtherImages } from '../../data/readers/image-folders.ts'
 import { readFile } from '../../data/readers/read-file.ts'
 import { imageBatches } from '../../nn/pretrained/image-rows.ts'
 import type { FileBlock, FileContext, FileReading } from './file-reading.ts'
+import { mostGpuRows } from '../../nn/inference/gpu-batch-size.ts'
 
 /** Blocks are short, because the progress moves only between them. */
-const usualBlockRows = 16
+export const filesPerBlock = (device: FileReading['device']): number => (device === 'gpu' ? mostGpuRows.files : 16)
 
 const tableFlags = ['keep', 'target', 'delimiter', 'sheet', 'headerRow', 'encoding'] as const
 
@@ -45,7 +46,7 @@ export async function* mediaBlocks(
   { onGuess: note = () => {}, notes: _, ...context }: FileContext,
 ): AsyncGenerator<FileBlock> {
   const { input, column } = media
-  const { batchSize: blockRows = usualBlockRows } = reading
+  const { batchSize: blockRows = filesPerBlock(reading.device) } = reading
   const leftOut = input.kind === 'image' && isFolder(path) ? noteOfOtherImages(foldersFrom(path)) : undefined
   if (leftOut !== undefined) note(leftOut)
   const files = filesAt(path, media)
@@ -82,7 +83,7 @@ export async function requireOneGood(files: readonly MediaFile[], { input }: Med
 export function* blocksOfFiles(
   all: readonly MediaFile[],
   context: ReadContext,
-  { blockRows = usualBlockRows, skipsBroken = false }: { readonly blockRows?: number; readonly skipsBroken?: boolean | undefined },
+  { blockRows, skipsBroken = false }: { readonly blockRows: number; readonly skipsBroken?: boolean | undefined },
 ): Generator<FileBlock> {
   for (const [at, files] of inGroups(all, blockRows).entries()) {
     throwIfAborted(context.signal, 'data: reading files')

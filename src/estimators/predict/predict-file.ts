@@ -13,8 +13,10 @@ import { spreadOptions } from '../../run/options/known-options.ts'
 import type { WorkerOptions } from '../../run/options/spec.ts'
 import { type Opened, openAnswerer, openNetwork } from './open-answerer.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import { type DeviceChoice, deviceOf, deviceOptions } from '../../nn/device-choice.ts'
+import { requireFitsModel } from '../../nn/inference/answerer.ts'
 
-interface PredictFileOptions extends WorkerOptions {
+interface PredictFileOptions extends WorkerOptions, DeviceChoice {
   /** The columns to copy in front of the predictions. */
   readonly keep?: readonly string[] | 'all'
   /** The class whose probability each row also gets. */
@@ -30,6 +32,7 @@ const isColumnList = (value: unknown): boolean => Array.isArray(value) && value.
 
 const known = {
   ...pickWorkerOptions(spreadOptions),
+  ...deviceOptions,
   keep: { expected: "'all' or a list of column names", fits: (value: unknown) => value === 'all' || isColumnList(value) },
   probabilityOf: kinds.text,
   text: kinds.text,
@@ -38,7 +41,7 @@ const known = {
 }
 
 /**
- * Predicts all rows of a file with a saved model, and writes them as `tutti predict` does. A large input uses all cores by default.
+ * Predicts all rows of a file with a saved model, and writes them as `tutti predict` does. A large input uses all cores or all GPUs by default.
  * @param model - A run folder, an ONNX or safetensors file, or a pretrained model
  * @param input - A file, a folder of parts, a pattern or an address
  * @param output - A file, or a folder of parts if it ends with a slash
@@ -56,7 +59,7 @@ export async function predictFile(
 ): Promise<{ readonly rows: number }> {
   for (const [name, path] of Object.entries({ model, input, output })) requireKind('predictFile', name, kinds.text, path)
   requireOptions('predictFile', options, known)
-  const { keep, probabilityOf, text, onNote, signal, ...spread } = options
+  const { keep, probabilityOf, text, onNote, signal, device, precision: _, ...spread } = options
   throwIfAborted(signal)
   const [{ RowJob }, { openSink, writeAnswers }] = await Promise.all([import('./jobs/row-job.ts'), import('./jobs/write-answers.ts')])
   using copy = remoteKind(input) && (await copyOf(input, signal))
@@ -66,12 +69,13 @@ export async function predictFile(
     ? await openNetwork(await loadPretrained(model, present({ signal })), { textPair })
     : await openAnswerer('predictFile', findModelToUse('predictFile', model), { textPair })
   requireFit(opened, options)
+  requireFitsModel('predictFile', opened.answerer, options)
   requireFreeOutput(output, [opened.file ?? model, ...(partFiles(path) ?? [path])])
   const notes: string[] = []
   const note = (line: string): void => void notes.push(line)
   // The batches have the size of the command, so that the last digits agree.
-  const network =
-    opened.kind === 'network' && (opened.model.origin || opened.model.table.text || opened.model.table.media) ? {} : { batchSize: 256 }
+  const isLarge = opened.kind === 'network' && (opened.model.origin || opened.model.table.text || opened.model.table.media)
+  const network = device === 'gpu' ? deviceOf(options) : isLarge ? {} : { batchSize: 256 }
   await using sink = await openSink(output, [path], { note })
   await using job = new RowJob(opened, { spread: present(spread), asked: { network }, signal, onGuess: note })
   await writeAnswers(job, [path], { ...network, probabilityOf, text, ...(keep === 'all' ? { keepAll: true } : { keep }) }, sink)

@@ -39,6 +39,8 @@ import { requireTaken, type WorkloadOptions } from './workload.ts'
 import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 import { checkHostsOf, expectedWorkers } from '../../run/launch/check-hosts-of.ts'
 import { present } from '../../base/present.ts'
+import { watchValues } from '../../nn/inference/unseen-values.ts'
+import { scoringDevice } from './scoring-device.ts'
 
 export type { WorkloadOptions }
 
@@ -105,8 +107,11 @@ export async function runWorkload(
         ? new TrainedModel(given.model, values, { ...classes, ...given.table })
         : new TrainedModel(given, values)
     const { partition } = { ...workload.recipe, ...options.train }
-    const finished = { ...run, epochs: summary.epochs, out: options.out, config, data: dataset, partition }
-    scored = await workload.scoreModel(model, dataset.test!, finished)
+    const choice = await scoringDevice(config)
+    const finished = { ...run, ...choice, epochs: summary.epochs, out: options.out, config, data: dataset, partition }
+    // No other code changes the values now, so a GPU needs no copy of them to compare each call with.
+    await using scoredModel = choice.device === 'gpu' ? watchValues(model) : model
+    scored = await workload.scoreModel(scoredModel, dataset.test!, finished)
   }
   const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
   return rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out)

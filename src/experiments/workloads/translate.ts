@@ -9,25 +9,30 @@ import { bleuScore } from '../../data/metrics/bleu.ts'
 import { whereIs } from '../../data/registry/load.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
-import type { ScoreModel } from './workload.ts'
+import type { FinishedRun, ScoreModel } from './workload.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { answerer, notesFor } from '../../nn/inference/answerer.ts'
 import { decodeUncached } from '../../nn/inference/generation/decode-uncached.ts'
 import { sampleToken } from '../../nn/inference/generation/sample-token.ts'
 import { scoreAnswers } from '../../nn/inference/generation/score-answers.ts'
 import { columnsOfExamples, examplesOf } from '../../nn/pretrained/chat/find-examples.ts'
+import { type DeviceChoice, deviceOf } from '../../nn/device-choice.ts'
+import { gpuBatchSizeOf } from '../../nn/inference/network-answers.ts'
 
-const batchSize = 16
+const cpuBatchSize = 16
 
-type Translate = (model: TrainedModel, test: Dataset, signal?: AbortSignal) => Promise<{ bleu: number; answers: readonly string[] }>
+type Translating = DeviceChoice & Pick<FinishedRun, 'signal'>
+
+type Translate = (model: TrainedModel, test: Dataset, options: Translating) => Promise<{ bleu: number; answers: readonly string[] }>
 
 function scoredBy(translateAll: Translate): ScoreModel {
-  return async (model, test, { epochs, out: dir, signal, onEvent }) => {
+  return async (model, test, run) => {
+    const { epochs, out: dir, onEvent } = run
     // After a shorter run, translating would take longer than the training, and BLEU would be near 0.
     const isShort = epochs < 0.5
     onEvent?.({ type: 'scoring', message: isShort ? 'BLEU needs at least half an epoch' : 'translating the test sentences for BLEU' })
     if (isShort) return {}
-    const { bleu, answers } = await translateAll(model, test, signal)
+    const { bleu, answers } = await translateAll(model, test, run)
     const lines = answers.map((answer) => `${answer.replaceAll(/[\r\n]+/g, ' ')}\n`)
     if (dir !== undefined) writeFailure(() => replaceFile(join(dir, translationsFile), Buffer.from(lines.join(''))))
     return { bleu }
@@ -35,26 +40,27 @@ function scoredBy(translateAll: Translate): ScoreModel {
 }
 
 /** For the user's pairs of texts. */
-export const scorePairs = scoredBy(async (model, test, signal) => {
+export const scorePairs = scoredBy(async (model, test, options) => {
   const examples = examplesOf(test, columnsOfExamples(test, model.table.text!)!)
   const notes = notesFor(model[answerer]())
-  const scores = await scoreAnswers(model[answerer](), examples, { intraOpThreads: 1, signal }, notes)
+  const scores = await scoreAnswers(model[answerer](), examples, { intraOpThreads: 1, signal: options.signal, ...deviceOf(options) }, notes)
   notes.warn(model)
   return scores
 })
 
 /** For `multi30k`. The references come from the file, because the targets of the rows lack all words outside the vocabulary. */
-export const scoreTranslations = scoredBy(async (model, test, signal) => {
+export const scoreTranslations = scoredBy(async (model, test, options) => {
   const references = await readLines((await whereIs('multi30k')).paths.at(-1)!, {})
   // BLEU would count `<unknown>` as three words.
   const wordOf = (id: number): string => (id <= unknownId ? 'UNK' : test.classes![id]!)
-  const answers = (await translate(model, test, signal)).map((ids) => ids.map(wordOf).join(' ').replaceAll(' - ', '-'))
+  const answers = (await translate(model, test, options)).map((ids) => ids.map(wordOf).join(' ').replaceAll(' - ', '-'))
   return { bleu: bleuScore(references.slice(0, test.rows), answers, { lowercase: true }), answers }
 })
 
 /** Greedy decoding from the source half of each row. */
-export async function translate(model: TrainedModel, { rows, features }: Dataset, signal?: AbortSignal): Promise<number[][]> {
-  await using predictor = await model.predictor({ batchSize })
+export async function translate(model: TrainedModel, { rows, features }: Dataset, options: Translating = {}): Promise<number[][]> {
+  const batchSize = options.device === 'gpu' ? gpuBatchSizeOf(model) : cpuBatchSize
+  await using predictor = await model.predictor({ batchSize, ...deviceOf(options) })
   const width = features.shape[1]!
   const prompts = upTo(rows).map((row) => features.values.subarray(row * width, (row + 1) * width - predictor.shape[0]! + 1))
   const words = prompts.map((): number[] => [])
@@ -64,6 +70,6 @@ export async function translate(model: TrainedModel, { rows, features }: Dataset
     words[row]!.push(word)
     return word
   }
-  await decodeUncached(predictor, prompts, { width, padding: padId, batchSize, next, onPass: () => throwIfAborted(signal) })
+  await decodeUncached(predictor, prompts, { width, padding: padId, batchSize, next, onPass: () => throwIfAborted(options.signal) })
   return words
 }

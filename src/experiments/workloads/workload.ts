@@ -11,6 +11,7 @@ import type { RunOptions, SpreadOptions, TrainSpec } from '../../run/options/spe
 import type { AgentSpec } from '../../run/agents/plan-agent.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { AnySystem } from '../../systems/define.ts'
+import type { DeviceChoice } from '../../nn/device-choice.ts'
 
 interface WorkloadBase {
   readonly id: string
@@ -54,7 +55,7 @@ export interface DeepWorkload extends WorkloadBase {
 
 /** Computes the scores of a finished network that are too slow for each evaluation. They become fields of the summary. */
 export type ScoreModel = (model: TrainedModel, test: Dataset, run: FinishedRun) => Promise<Partial<RunSummary>>
-interface FinishedRun extends RunOptions {
+export interface FinishedRun extends RunOptions, DeviceChoice {
   readonly epochs: number
   readonly out: string | undefined
   readonly config: RunConfig

@@ -16,9 +16,11 @@ import { printNotes } from '../predict/print-notes.ts'
 import { showJob } from '../predict/show-job.ts'
 import { workerFlags } from '../predict/worker-flags.ts'
 import type { EvaluateFlags } from './evaluate.ts'
+import { deviceFlags } from '../../options/device-flags.ts'
 
 const applying = [
   ...['target', 'label', 'rows', 'out', 'json', 'quiet', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
+  ...deviceFlags,
   ...workerFlags.map(({ name }) => name),
 ]
 
@@ -53,7 +55,7 @@ export async function evaluateFiles(
   requireWritable(report)
   using stop = context.interrupts()
   const showing = { command: 'evaluate', flags, output, stop }
-  const { job, scored } = await showJob(opened, forScores, showing, async (own) => ({
+  const { job, scored } = await showJob(opened, forScores(flags), showing, async (own) => ({
     job: own,
     scored: await scoreFiles(own, { ...collection, examples }),
   }))

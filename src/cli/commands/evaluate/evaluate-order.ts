@@ -24,6 +24,7 @@ import { readTruth } from './read-truth.ts'
 import { reportEvaluation } from './report-evaluation.ts'
 import { scoreNewEdges } from '../../../estimators/links/link-files.ts'
 import { refuseForLinks } from '../predict/model-flags.ts'
+import { deviceOf } from '../../../nn/device-choice.ts'
 
 type Paths = Readonly<Record<'from' | 'file' | 'report', string>>
 
@@ -35,8 +36,9 @@ export async function evaluateOrder(opened: Opened, paths: Paths, command: Comma
   if (hasLinks) refuseForLinks(Object.keys(flags).filter((name) => command.getOptionValueSource(name) === 'cli'))
   if (flags.weight !== undefined) throw new ConfigError('evaluate: --weight does not apply to the scores of an order (leave the flag out)')
   requireWritable(report)
+  const asked = { network: deviceOf(flags) }
   using stop = context.interrupts()
-  const { order, job } = await showJob(opened, {}, { command: 'evaluate', flags, output, stop }, async (own) => ({
+  const { order, job } = await showJob(opened, asked, { command: 'evaluate', flags, output, stop }, async (own) => ({
     job: own,
     order: await (hasLinks ? scoreNewEdges : scoreQueries)(own, file, flags),
   }))

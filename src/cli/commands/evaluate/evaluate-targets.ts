@@ -30,8 +30,10 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { printNotes } from '../predict/print-notes.ts'
 import type { EvaluateFlags } from './evaluate.ts'
+import { deviceFlags } from '../../options/device-flags.ts'
+import { deviceOf } from '../../../nn/device-choice.ts'
 
-const accepted = ['target', 'sheet', 'headerRow', 'encoding', 'decimal', 'dates', 'json', 'quiet']
+const accepted = ['target', 'sheet', 'headerRow', 'encoding', 'decimal', 'dates', 'json', 'quiet', ...deviceFlags]
 
 type Reading = Parameters<typeof readingFor>[2]
 
@@ -83,7 +85,7 @@ export async function evaluateTargets(trained: TrainedModel, file: string, comma
   const blocks = isTable
     ? labelledBlocks(trained, file, rows, layout, { notes: said, onGuess: (line) => output.note(withTableFlags(line)) })
     : arrayBlocks(trained, rows)
-  const found = await scoreNetwork(trained, blocks, { loss, metric, signal: stop.signal })
+  const found = await scoreNetwork(trained, blocks, { loss, metric, signal: stop.signal, ...deviceOf(command.opts()) })
   const { notes } = printNotes(said, own, output)
   const scores = { loss: found.loss, [metric]: found.metric }
   const lines = Object.entries(scores).map(([name, score]) => `${name.padEnd(10)}${score.toPrecision(4)}`)

@@ -14,10 +14,13 @@ import { flagOf, type Output } from '../../terminal/output.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import { printNotes } from '../predict/print-notes.ts'
 import type { EvaluateFlags } from './evaluate.ts'
+import { deviceFlags } from '../../options/device-flags.ts'
+import { deviceOf } from '../../../nn/device-choice.ts'
 
 const applying = [
   ...['text', 'target', 'label', 'rows', 'generate', 'tokens', 'workers', 'out', 'json', 'quiet'],
   ...['query', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
+  ...deviceFlags,
 ]
 
 /** `tutti evaluate` for a model that writes text. Its workers are the threads of one operator, so they share the weights. */
@@ -26,11 +29,16 @@ export async function evaluateTexts(trained: TrainedModel, file: string, report:
   const other = Object.keys(flags).find((name) => command.getOptionValueSource(name) === 'cli' && !applying.includes(name))
   if (other) throw new ConfigError(`evaluate: ${flagOf(other)} does not apply to a model that writes text (leave the flag out)`)
   requireWritable(report)
-  const intraOpThreads = typeof flags.workers === 'number' ? flags.workers : trained.origin ? availableCores() : 1
+  const isOnGpu = flags.device === 'gpu'
+  if (isOnGpu && typeof flags.workers === 'number' && flags.workers > 1)
+    throw new ConfigError(
+      `evaluate: a model that writes text uses one GPU — expected --workers 1, got ${flags.workers} (leave the flag out)`,
+    )
+  const intraOpThreads = typeof flags.workers === 'number' ? flags.workers : trained.origin && !isOnGpu ? availableCores() : 1
   const model = trained[answerer]()
   const said = notesFor(model)
   const scores = await scoreTexts(trained, file, { ...flags, notes: said, note: (line) => output.note(line) }, (title, work) =>
-    showLongWork(output, { title, unit: 'rows' }, (onProgress) => work({ intraOpThreads, onProgress })),
+    showLongWork(output, { title, unit: 'rows' }, (onProgress) => work({ intraOpThreads, onProgress, ...deviceOf(flags) })),
   )
   const { notes } = printNotes(said, model, output)
   const { rows, target, tokens, perplexity, bleu, exactMatch = 0 } = scores

@@ -11,9 +11,11 @@ import { addReadingFlags } from '../predict/reading-flags.ts'
 import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 import { addOptions } from '../../options/run-options.ts'
 import { workerFlags } from '../predict/worker-flags.ts'
+import { addDeviceFlags } from '../../options/device-flags.ts'
+import type { DeviceChoice } from '../../../nn/device-choice.ts'
 
 /** The flags of `tutti evaluate`. */
-export interface EvaluateFlags extends FileReading, GroupFlags {
+export interface EvaluateFlags extends Omit<FileReading, 'device'>, GroupFlags, DeviceChoice {
   readonly test?: number
   readonly timeoutMs?: number
   readonly weight?: string
@@ -45,7 +47,7 @@ export const addEvaluate: AddCommand = (program, context) => {
     )
     .option('--weight <column>', 'column with the weight of each row in the scores')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
-  addReadingFlags(command).option('--json', 'print one JSON document')
+  addReadingFlags(addDeviceFlags(command)).option('--json', 'print one JSON document')
   addOptions(command, workerFlags)
     .optionsGroup('Models that write text:')
     .option('--text <column>', 'column with the prompts (default: that of training, messages or prompt)')

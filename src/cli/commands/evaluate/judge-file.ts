@@ -33,6 +33,7 @@ import {
   tallyFor,
 } from '../../../estimators/predict/jobs/score-task.ts'
 import { addTruth, noTruth, type TruthRules } from '../../../estimators/predict/jobs/truth-task.ts'
+import { withEncoderDevice } from '../../../data/preprocessing/embedding/encoder-device.ts'
 
 /** The scores of all rows, with the two samples. */
 interface ScoredFile extends Omit<Scored, 'sums'> {
@@ -93,7 +94,8 @@ export async function judgeFile(
   const importances = await showLongWork(output, { title: 'feature importances', unit: 'columns' }, (onProgress) =>
     permutationImportance({ score }, rows, { onProgress }),
   )
-  return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers: await driversOf(model, rows, importances, verdict) }
+  const drivers = await withEncoderDevice(options.network ?? {}, () => driversOf(model, rows, importances, verdict))
+  return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers }
 }
 
 export function trainingFileWarnings(source: string, file: string, { rows }: Pick<Scores, 'rows'>): Warning[] {

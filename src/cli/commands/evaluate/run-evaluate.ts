@@ -19,6 +19,8 @@ import { openAnswerer, openNetwork, rankerOf } from '../../../estimators/predict
 import { StageClock } from '../../../base/stage-clock.ts'
 import { showJob } from '../predict/show-job.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
+import { deviceOf } from '../../../nn/device-choice.ts'
+import { requireFitsModel } from '../../../nn/inference/answerer.ts'
 
 export async function runEvaluate(from: string, file: string, command: Command, context: CommandContext): Promise<void> {
   const { output } = context
@@ -29,6 +31,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   await using opened = isPretrained(from)
     ? await openNetwork(await openPretrained(from, {}, output), {})
     : await openAnswerer('evaluate', source)
+  requireFitsModel('evaluate', opened.answerer, flags)
   if (opened.kind === 'network' && opened.answerer.task === 'texts')
     return await (await import('./evaluate-texts.ts')).evaluateTexts(opened.model, file, report, command, output)
   if (opened.answerer.inputs.kind === 'files')
@@ -48,7 +51,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
     throw new ConfigError(`evaluate: ${source} predicts no column of a table — expected a classifier or a regressor (use tutti predict)`)
   const profile = readProfile(source)
   const targetName = model.target ?? profile?.table?.target
-  const asked = model.inputs.kind === 'texts' ? {} : { network: { batchSize: 256 } }
+  const asked = { network: flags.device === 'gpu' || model.inputs.kind === 'texts' ? deviceOf(flags) : { batchSize: 256 } }
   using stop = context.interrupts()
   const scored = await showJob(opened, asked, { command: 'evaluate', flags, output, stop }, async (job) => {
     clock.enter('read')
@@ -63,7 +66,7 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   await stop.close()
   stop.signal.throwIfAborted()
   clock.enter('importances')
-  const findings = await judgeFile(scored, asked, output)
+  const findings = await judgeFile(scored, scored.job.askedOfDriver, output)
   const [{ rows }, { name: target, sums }, { weight }] = [findings.scores, scored.truth, flags]
   const skippedRows = sums.rows - rows
   const weighted = weight === undefined ? '' : `, weighted by ${weight}`

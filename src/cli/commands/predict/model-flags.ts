@@ -4,14 +4,15 @@ import { present } from '../../../base/present.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
 import { type Opened, openAnswerer, openNetwork, rankerOf } from '../../../estimators/predict/open-answerer.ts'
-import type { AnswerOptions } from '../../../nn/inference/answerer.ts'
+import { type AnswerOptions, requireFitsModel } from '../../../nn/inference/answerer.ts'
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { reworded } from '../../terminal/failure.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
 import { generationFlags, type TextFlags, textFlags } from './text-flags.ts'
 import { textPairOf } from '../../../estimators/predict/text-blocks.ts'
+import { type DeviceChoice, deviceOf } from '../../../nn/device-choice.ts'
 
-export interface ModelFlags extends TextFlags {
+export interface ModelFlags extends TextFlags, DeviceChoice {
   /** The flags that the user typed, as opposed to those that have their default. */
   readonly typed: readonly string[]
   /** The number of rows that are computed at once. */
@@ -25,7 +26,6 @@ export interface ModelFlags extends TextFlags {
   /** Side of the images of a pretrained model, in pixels. */
   readonly imageSize?: number
   readonly minScore?: number
-  readonly device?: 'cpu' | 'gpu'
   readonly horizon?: number
   readonly level?: number
 }
@@ -47,13 +47,12 @@ export async function openWithFlags(from: string, flags: ModelFlags, output: Out
 
 export function answerOptionsOf(opened: Opened, flags: ModelFlags, signal?: AbortSignal): AnswerOptions {
   const { tokens, temperature, topK, seed, template, maxTokens, horizon, level, minScore } = flags
-  const device = flags.device === 'gpu' ? flags.device : undefined
   // These models are too large for the usual batch.
   const isLarge = isPretrainedNetwork(opened) || opened.answerer.task === 'texts' || opened.answerer.inputs.kind === 'files'
-  const batchSize = isLarge && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
+  const batchSize = (isLarge || flags.device === 'gpu') && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
   const generation = opened.answerer.task === 'texts' && { tokens, temperature, topK, seed, template, maxTokens, signal }
   return {
-    network: present({ batchSize, device, ...generation }),
+    network: present({ batchSize, ...deviceOf(flags), ...generation }),
     forecast: { horizon, level },
     minScore,
     form: flags.values ? 'raw' : undefined,
@@ -74,7 +73,7 @@ export function refuseForLinks(typed: readonly string[], more: readonly string[]
 function requireFit(opened: Opened, flags: ModelFlags): void {
   const { name, inputs, task, classes, givesOnlyBest } = opened.answerer
   const refuse = (names: readonly string[], expected: string, got?: string): void => refuseFlags(flags, names, name, expected, got)
-  if (flags.device === 'gpu' && opened.kind !== 'network') refuse(['device'], 'a network')
+  requireFitsModel('predict', opened.answerer, flags)
   if (task === 'forecast') refuse(['top', 'values', 'probabilityOf', 'batchSize'], 'a model of single rows', 'a forecast')
   else refuse(['horizon', 'level', 'chart'], 'a model of tutti fit --time')
   if (inputs.kind === 'texts') {

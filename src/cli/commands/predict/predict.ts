@@ -4,7 +4,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { tableEndings } from '../../../data/tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { argument, numberIn, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCount, repeatable } from '../../terminal/parse.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import { addReadingFlags } from './reading-flags.ts'
 import { addTextFlags } from './text-flags.ts'
@@ -12,9 +12,10 @@ import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 import type { ModelFlags } from './model-flags.ts'
 import { addOptions } from '../../options/run-options.ts'
 import { workerFlags } from './worker-flags.ts'
+import { addDeviceFlags } from '../../options/device-flags.ts'
 
 /** The flags of `tutti predict`. */
-export interface PredictOptions extends Omit<FileReading, 'text' | 'batchSize'>, ModelFlags {
+export interface PredictOptions extends Omit<FileReading, 'text' | 'batchSize' | 'device'>, ModelFlags {
   readonly keepAll?: boolean
   readonly output?: string
   readonly exact?: boolean
@@ -63,14 +64,9 @@ export const addPredict: AddCommand = (program, context) => {
     .option(...exactFlag)
     .option(
       '--batch-size <n>',
-      'maximum rows to compute at once; a pretrained model takes 16 texts or 4 images unless this is set',
+      'maximum rows to compute at once; unless this is set, a pretrained model takes 16 texts or 4 images, and a GPU as many as suit the model',
       argument(parseCount),
       256,
-    )
-    .option(
-      '--device <cpu|gpu>',
-      'processor that computes a network; gpu is experimental (default: cpu)',
-      argument(parseOneOf(['cpu', 'gpu'])),
     )
     .option('--min-score <x>', 'lowest score of a predicted box, from 0 to 1 (default: 0.3)', numberIn({ min: 0, max: 1 }))
     .option('--top <k>', 'number of most likely classes per row, or of new links for each node of the file', argument(parseCount), 1)
@@ -80,7 +76,7 @@ export const addPredict: AddCommand = (program, context) => {
       'side of the images of a pretrained model; smaller is faster (default: set by the model)',
       argument(parseCount),
     )
-  addReadingFlags(addForecastFlags(addTextFlags(command))).option('--json', 'print one JSON document')
+  addReadingFlags(addForecastFlags(addTextFlags(addDeviceFlags(command)))).option('--json', 'print one JSON document')
   addOptions(command, workerFlags)
     .addHelpText(
       'after',

@@ -9,13 +9,15 @@ import type { ServeFlags } from './serve.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import { answerOptionsOf, openWithFlags, withFlags } from '../predict/model-flags.ts'
 import { type Opened, rankerOf } from '../../../estimators/predict/open-answerer.ts'
-import { type Answerer, notesFor } from '../../../nn/inference/answerer.ts'
+import { type Answerer, type AnswerOptions, notesFor } from '../../../nn/inference/answerer.ts'
 import { answerList } from '../../../estimators/predict/answer-list.ts'
 import { answersOf } from '../predict/answers.ts'
 import { requestForm, withQuery } from './request-form.ts'
 import { answerTable } from '../../../estimators/predict/answer-table.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { isConversation } from '../../../data/conversation.ts'
+import { gpuBatchSizeOf } from '../../../nn/inference/network-answers.ts'
+import { warmUp } from './warm-up.ts'
 
 /** Runs `tutti serve` until an interrupt. */
 export async function runServe(from: string, flags: ServeFlags, { output, interrupts }: CommandContext): Promise<void> {
@@ -23,10 +25,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
   const model = opened.answerer
   const form = withQuery(requestForm(model.inputs), model.inputs, rankerOf(opened)?.within)
   const answer = answering(opened, flags)
-  // This compiles the model before the server is ready. The model may reject made-up values, and its outputs are then unknown.
-  const sample = await answer(form.example).catch((error: unknown) =>
-    error instanceof ConfigError ? Promise.reject(withFlags(error)) : undefined,
-  )
+  const sample = await warmUp(model, form, answer, flags).catch((error: unknown) => Promise.reject(withFlags(error)))
   const routes: Routes = {
     'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
     async 'POST /predict'(body, { headers }) {
@@ -35,7 +34,7 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
       const { predictions, notes } = await answer(request.rows)
       return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }
     },
-    ...inferenceRoutes(form, answer, flags.name, sample?.predictions[0]),
+    ...inferenceRoutes(form, answer, flags.name, sample),
   }
   using stop = interrupts().listen('the open requests', 'finishing')
   await using server = await startServer(routes, flags, (error) => output.fail(`tutti: ${failureLine(error)}`))
@@ -50,7 +49,7 @@ const mostAnswers = 2 ** 23
 
 function answering(opened: Opened, flags: ServeFlags): AnswerRows {
   const model = inTurn(opened.answerer)
-  const options = answerOptionsOf(opened, flags)
+  const options = withRequestBatches(opened, answerOptionsOf(opened, flags))
   return async (rows) => {
     if (rows.length === 0 && model.task !== 'forecast')
       throw new DataError('serve: there are no rows — expected at least one (GET / shows an example)')
@@ -67,6 +66,16 @@ function answering(opened: Opened, flags: ServeFlags): AnswerRows {
     const ranked = rankerOf(opened)?.withRanks(rows, predictions as { values: [number] }[], ({ values }) => values[0], notes)
     return { predictions: ranked ?? predictions, notes: notes.lines() }
   }
+}
+
+/** Every request is padded to a batch, so a GPU gets smaller ones than for a file. */
+const gpuRows = { network: 64, encoder: 16 } as const
+
+function withRequestBatches({ kind, model, answerer }: Opened, options: AnswerOptions): AnswerOptions {
+  const { network } = options
+  if (network?.device !== 'gpu' || network.batchSize !== undefined || answerer.task === 'texts') return options
+  const batchSize = kind === 'network' ? Math.min(gpuRows.network, gpuBatchSizeOf(model)) : gpuRows.encoder
+  return { ...options, network: { ...network, batchSize } }
 }
 
 /** A model has one set of buffers, so its calls wait for each other. */

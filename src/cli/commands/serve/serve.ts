@@ -5,6 +5,7 @@ import type { AddCommand } from '../../terminal/context.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import { addTextFlags } from '../predict/text-flags.ts'
 import type { ModelFlags } from '../predict/model-flags.ts'
+import { addDeviceFlags } from '../../options/device-flags.ts'
 
 /** The flags of `tutti serve`. */
 export interface ServeFlags extends ModelFlags {
@@ -32,13 +33,18 @@ export const addServe: AddCommand = (program, context) => {
     .option('--port <n>', 'port to listen on; 0 takes a free one', integerIn({ min: 0, max: 65_535 }), 8080)
     .option('--host <address>', 'address to listen on; 0.0.0.0 lets other machines in', '127.0.0.1')
     .option('--name <name>', 'name of the model in /v2/models/NAME', 'model')
-    .option('--batch-size <n>', 'rows that a network computes at once; fewer are padded', argument(parseCount), 16)
+    .option(
+      '--batch-size <n>',
+      'rows that a network computes at once; fewer are padded; a GPU takes up to 64 unless this is set',
+      argument(parseCount),
+      16,
+    )
     .option('--top <k>', 'number of most likely classes per row', argument(parseCount), 1)
     .option('--probability-of <class>', 'also answer with the probability of this class')
     .option('--min-score <x>', 'lowest score of a predicted box, from 0 to 1 (default: 0.3)', numberIn({ min: 0, max: 1 }))
     .option('--values', 'answer with the raw outputs, even for a classifier')
     .option('--image-size <pixels>', 'side of the images of a pretrained model (default: set by the model)', argument(parseCount))
-  addForecastFlags(addTextFlags(command, false), false)
+  addForecastFlags(addTextFlags(addDeviceFlags(command), false), false)
     .option('--json', 'print the address as JSON when the server is ready')
     .addHelpText('after', examples)
     .action(async (from: string, flags: ServeFlags) => {

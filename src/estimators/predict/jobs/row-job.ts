@@ -19,6 +19,7 @@ import { offerModel } from './sent-model.ts'
 import type { Source } from './sources.ts'
 import type { WorkerOptions } from '../../../run/options/spec.ts'
 import { fabricOf } from '../../../fabric/host-choice.ts'
+import type { DeviceChoice } from '../../../nn/device-choice.ts'
 
 export interface JobProgress {
   /** `scan` is a pass before the predictions, which finds types or targets. */
@@ -70,6 +71,16 @@ export class RowJob implements AsyncDisposable {
 
   get numWorkers(): number {
     return this.#workers?.count ?? 1
+  }
+
+  get device(): DeviceChoice['device'] {
+    return this.#options.asked.network?.device
+  }
+
+  /** The options for further predictions on the driver. If the workers are on other hosts, it need not have a GPU. */
+  get askedOfDriver(): AnswerOptions {
+    const { asked } = this.#options
+    return this.device === 'gpu' && this.#workers?.isLocal === false ? { ...asked, network: {} } : asked
   }
 
   /** Runs a task that needs no model on some splits. @param exact - Adds what the earlier splits have shown, for error messages */
@@ -136,19 +147,32 @@ export class RowJob implements AsyncDisposable {
   async *#ofBlocks<Input, Made>(
     task: AnswerTask<Input, Made>,
     input: Input,
-    items: AsyncGenerator<BlockItem>,
+    blocks: AsyncGenerator<BlockItem>,
   ): AsyncGenerator<ItemResult<Made>> {
     const { spread, signal } = this.#options
+    const items = await this.#withDecodedFiles(blocks)
     const isChosen = this.#workers !== undefined || Object.values(spread).some((value) => value !== 'auto')
     const handle = await task.start({ ...input, ...this.#modelFor(callingThread) })
     const deadline = performance.now() + (isChosen ? 0 : aloneMs + (1000 * modelBytes(this.opened)) / bytesPerSecond)
     for await (const item of items) {
       const workers = performance.now() < deadline ? callingThread : await this.#start()
       if (workers === callingThread) yield (await handle(item)).value!
-      else
+      else {
+        // The first worker uses the same GPU as the driver.
+        if (this.device === 'gpu' && this.opened.kind === 'network') await this.opened.model.close()
         for await (const { value } of workers.run(task, { ...input, ...this.#modelFor(workers) }, this.#sent(item, items), { signal }))
           yield value!
+      }
     }
+  }
+
+  /** With one GPU, the driver is the only worker, so the other cores decode its files. */
+  async #withDecodedFiles(items: AsyncGenerator<BlockItem>): Promise<AsyncGenerator<BlockItem>> {
+    const { spread, asked, signal, onWorkers } = this.#options
+    const { inputs } = this.opened.answerer
+    if (this.device !== 'gpu' || inputs.kind !== 'files' || fabricOf(spread) !== 'threads') return items
+    if ((typeof spread.workers === 'number' ? spread.workers : await this.#numGpus()) > 1) return items
+    return (await import('./decode-ahead.ts')).decodeAhead(items, inputs.media, { form: asked.form, signal, onWorkers })
   }
 
   async *#sent(first: BlockItem, rest: AsyncIterable<BlockItem>) {
@@ -202,7 +226,7 @@ export class RowJob implements AsyncDisposable {
 
   /** By default, each GPU gets one worker, because every worker has its own copy of the model there. */
   async #numGpus(): Promise<number> {
-    if (this.#options.asked.network?.device !== 'gpu') return Number.POSITIVE_INFINITY
+    if (this.device !== 'gpu') return Number.POSITIVE_INFINITY
     return (await import('../../../nn/runtime/device/open-device.ts')).openDevices().length
   }
 
