@@ -7,7 +7,6 @@ import { mean, median } from '../../src/experiments/bench/bench.ts'
 import type { DriverName } from '../../src/nn/runtime/compile.ts'
 import { cases, type ModelCase } from './cases.ts'
 import { cutRows } from './cut-rows.ts'
-import { deviceRow } from './device-row.ts'
 import { drivers as allDrivers, suffix } from './drivers.ts'
 import { type FastestProduct, fastestProduct, stepFlops } from './fastest-product.ts'
 import { imagenetCases } from './imagenet-cases.ts'
@@ -27,8 +26,6 @@ let peerVersions: Readonly<Record<string, string>> = {}
 /** Threads that each side uses. */
 export const threads = 'as each row says, the same on both sides'
 
-export const measuresGpu = true
-
 /** The versions of the baselines, available after a run. */
 export function versions(): Readonly<Record<string, string>> {
   return peerVersions
@@ -41,10 +38,6 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const fullSize = imagenetCases.filter(
     (each) => isChosen(each) && (only !== undefined || !context.quick || quickFullSize.includes(each.name)),
   )
-  if (context.device === 'gpu') {
-    for (const each of [...chosen, ...fullSize]) yield await deviceRow(each, context)
-    return
-  }
   for (const threadCount of [1, 2]) {
     if (chosen.length === 0) continue
     await using fastest = await fastestProduct(threadCount)

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -156,7 +156,9 @@ export async function run({ log, quick }: { log(line: string): void; quick: bool
 `,
     )
     vi.stubEnv('XDG_CACHE_HOME', home)
-    const failed = await tutti('bench', file, '--quick', '--json')
+    const saved = join(home, 'saved.json')
+    const failed = await tutti('bench', file, '--quick', '--json', '--save', saved)
+    expect(JSON.parse(await readFile(saved, 'utf8'))).toEqual(JSON.parse(failed.stdout))
     expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('bench: the peer ended') })
     expect((JSON.parse(failed.stdout) as { rows: unknown[] }).rows).toHaveLength(1)
     vi.stubEnv('STOPPED', '1')

@@ -1,7 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { isModuleFile } from '../../base/files/module-file.ts'
+import { replaceFile, requireWritable } from '../../base/files/replace-file.ts'
+import { loadEsbuild } from '../../base/memory/optional-packages.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import type { BenchContext, Benchmark, BenchReport, BenchRow } from '../../experiments/bench/bench.ts'
 import { UnfinishedBenchmark } from '../../experiments/bench/unfinished.ts'
@@ -10,17 +12,17 @@ import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatNumber, formatRatio, formatSpread } from '../../base/text/format.ts'
-import { argument, integerIn, parseOneOf } from '../terminal/parse.ts'
+import { integerIn } from '../terminal/parse.ts'
 import { formatTable } from '../terminal/table.ts'
 import { installedVersions } from '../../base/files/versions.ts'
 import { quietLoad, waitForQuiet } from '../../experiments/compare/quiet-machine.ts'
-import { pathArgument } from '../files/declared-paths.ts'
+import { pathArgument, pathOption } from '../files/declared-paths.ts'
 
 interface BenchOptions {
   readonly rounds?: number
   readonly quick?: true
   readonly wait?: number
-  readonly device?: 'cpu' | 'gpu'
+  readonly save?: string
 }
 
 /** `tutti bench NAME` measures tutti and a baseline in the same run. */
@@ -37,11 +39,7 @@ export const addBench: AddCommand = (program, { output }) => {
     .option('--rounds <n>', 'rounds per case, at least 3 (default: set by the benchmark)', integerIn({ min: 3 }))
     .option('--quick', 'use fewer iterations; good for a first look, but not for reporting')
     .option('--wait <seconds>', 'maximum time to wait for an idle machine (default: 120, or 0 with --quick)', integerIn({ min: 0 }))
-    .option(
-      '--device <cpu|gpu>',
-      'with gpu, the benchmark models measures a GPU against one core (default: cpu)',
-      argument(parseOneOf(['cpu', 'gpu'])),
-    )
+    .addOption(pathOption('report', '--save <file>', 'also write the JSON document to this file, after every row'))
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti bench models --quick\n  tutti bench allreduce --rounds 21 --json > allreduce.json')
     .action(async (name: string | undefined, options: BenchOptions) => {
@@ -50,19 +48,17 @@ export const addBench: AddCommand = (program, { output }) => {
       if (name === undefined)
         return output.result(names, () => names.join('\n') || 'no benchmarks here (they are in benchmarks/ of a clone)')
       const file = findBenchmark(name, folders, names)
-      const benchmark = requireBenchmark(file, await importUserModule(file))
-      if (options.device === 'gpu' && !benchmark.measuresGpu)
-        throw new ConfigError(`bench: ${name} measures no GPU — expected a benchmark that does, such as models (leave out --device)`)
+      const benchmark = requireBenchmark(file, await importBenchmark(file))
+      if (options.save !== undefined) requireWritable(options.save)
       const { wait = options.quick ? 0 : 120 } = options
       const load = await waitForQuiet(wait, (first) => output.note(`${busyText(first)}; waiting up to ${wait} s (--wait 0 starts at once)`))
       if (load > quietLoad) output.note(`${busyText(load)}, so the figures will be noisy`)
-      const unfinished = new UnfinishedBenchmark(`${name}${options.device === 'gpu' ? '-gpu' : ''}${options.quick ? '-quick' : ''}`)
+      const unfinished = new UnfinishedBenchmark(`${name}${options.quick ? '-quick' : ''}`)
       const { kept, commits } = unfinished
       const context: BenchContext = {
         kept,
         ...(options.rounds === undefined ? {} : { rounds: options.rounds }),
         quick: options.quick === true,
-        ...(options.device && { device: options.device }),
         // Never aborted: finished rows are kept, so Ctrl-C may end the process at once.
         signal: new AbortController().signal,
         dir: dirname(file),
@@ -71,20 +67,8 @@ export const addBench: AddCommand = (program, { output }) => {
       if (kept.length > 0)
         output.note(`resuming an interrupted benchmark with ${kept.length} finished rows (remove ${unfinished.file} to start again)`)
       const rows: BenchRow[] = []
-      let failure: unknown
-      try {
-        for await (const row of await benchmark.run(context)) {
-          rows.push(row)
-          unfinished.save(rows)
-        }
-        unfinished.remove()
-      } catch (error) {
-        // The finished rows are printed before the error.
-        failure = error
-        if (rows.length === 0) throw error
-      }
       const { versions: _, memoryBytes: __, ...machine } = machineInfo()
-      const report: BenchReport = {
+      const reportSoFar = (): BenchReport => ({
         name,
         threads: benchmark.threads ?? 'as each row says',
         machine,
@@ -92,7 +76,21 @@ export const addBench: AddCommand = (program, { output }) => {
         ...(commits.length > 0 && { commit: commits.join(' and ') }),
         load,
         rows,
+      })
+      let failure: unknown
+      try {
+        for await (const row of await benchmark.run(context)) {
+          rows.push(row)
+          unfinished.save(rows)
+          if (options.save !== undefined) replaceFile(options.save, Buffer.from(`${JSON.stringify(reportSoFar(), null, 2)}\n`))
+        }
+        unfinished.remove()
+      } catch (error) {
+        // The finished rows are printed before the error.
+        failure = error
+        if (rows.length === 0) throw error
       }
+      const report = reportSoFar()
       output.result(report, () => formatReport(report))
       if (failure !== undefined) throw failure
     })
@@ -121,6 +119,12 @@ function findBenchmark(name: string, folders: readonly string[], names: readonly
     didYouMean(name, names) ||
     (names.length === 0 ? ' — there are none here (they come with a clone)' : ` — expected one of ${names.join(', ')}`)
   throw new ConfigError(`bench: unknown benchmark '${name}'${hint}`)
+}
+
+/** Without esbuild, Node imports the file itself. That is enough for a benchmark that imports only the built package. */
+async function importBenchmark(file: string): Promise<Readonly<Record<string, unknown>>> {
+  const esbuild = await loadEsbuild().catch(() => undefined)
+  return esbuild === undefined && existsSync(file) ? import(pathToFileURL(file).href) : importUserModule(file)
 }
 
 function requireBenchmark(file: string, module: Readonly<Record<string, unknown>>): Benchmark {

@@ -34,8 +34,6 @@ export interface BenchContext {
   readonly rounds?: number
   /** Run fewer iterations, for a first look and for tests. Such results should not be reported. */
   readonly quick: boolean
-  /** From `--device`. Only a benchmark with `measuresGpu` gets `gpu`. */
-  readonly device?: 'cpu' | 'gpu'
   readonly signal: AbortSignal
   /** The rows of an interrupted measurement, for benchmarks that can resume it. */
   readonly kept: readonly BenchRow[]
@@ -51,9 +49,7 @@ export interface Benchmark {
   run(context: BenchContext): AsyncIterable<BenchRow> | Promise<readonly BenchRow[]>
   /** The threads that each side uses, for the report header, such as `1 each`. */
   readonly threads?: string
-  /** Whether it accepts `--device gpu` (default: false). */
-  readonly measuresGpu?: boolean
-  /** The versions of the baselines. It is called after the run. */
+  /** The versions of the baselines. It is called after the run, and with `--save` after each row. */
   versions?(): Readonly<Record<string, string>>
 }
 
