@@ -1,12 +1,13 @@
 // Fills the marked blocks of a page. A block is a function that returns its paragraphs, with links that start at `/benchmarks`.
 import { posix } from 'node:path'
 import * as estimators from './estimators.mjs'
+import * as gpu from './gpu.mjs'
 import * as networks from './networks.mjs'
 import * as overview from './overview.mjs'
 import * as tasks from './tasks.mjs'
 import * as workers from './workers.mjs'
 
-const blocks = { ...overview, ...networks, ...workers, ...estimators, ...tasks }
+const blocks = { ...overview, ...networks, ...gpu, ...workers, ...estimators, ...tasks }
 
 /** Returns the page with the current figures. */
 export function withFigures(page, path) {

@@ -3,16 +3,18 @@ import { existsSync, readdirSync } from 'node:fs'
 import { at, readJson } from '../project.mjs'
 
 /** The rows of one file. Each row refers to its `report`, which names the machine. */
-function read(benchmark, file) {
-  const path = `benchmarks/${benchmark}/results/${file}-2-cores.json`
+function readFile(benchmark, file) {
+  const path = `benchmarks/${benchmark}/results/${file}`
   const { rows, ...report } = { ...readJson(at(path)), benchmark, path }
   return rows.map((row) => ({ ...row, report }))
 }
 
+const read = (benchmark, name) => readFile(benchmark, `${name}-2-cores.json`)
+
 /** The rows of all files of a benchmark whose parts are measured separately. */
 function allOf(benchmark) {
   const folder = at(`benchmarks/${benchmark}/results`)
-  return (existsSync(folder) ? readdirSync(folder) : []).sort().flatMap((file) => read(benchmark, file.replace('-2-cores.json', '')))
+  return (existsSync(folder) ? readdirSync(folder) : []).sort().flatMap((file) => readFile(benchmark, file))
 }
 
 const pretrained = read('pretrained', 'epyc-avx2')
@@ -34,6 +36,7 @@ export const results = {
   faults: read('faults', 'skylake'),
   forecast: read('forecast', 'epyc-avx2'),
   forecastM3: read('forecast', 'm3-epyc-avx2'),
+  gpu: allOf('gpu'),
   jobs: allOf('jobs'),
   kmeans: read('kmeans', 'epyc-avx2'),
   languageModel: pretrained.filter(isLanguageModel),

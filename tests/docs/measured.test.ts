@@ -1,5 +1,5 @@
 /** Checks docs/measured.md against the raw results, without the generator. docs.test.ts checks that the page is up to date. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { BenchReport } from '../../dist/experiments/bench/bench.js'
@@ -11,6 +11,8 @@ const page = read('docs/measured.md')
 /** The results of `claims` are on the pages of the systems. `suite` has its own page, which covers the other three. */
 const elsewhere = ['claims', 'suite', 'plan', 'quality', 'rl-seeds']
 const benchmarks = readdirSync(join(root, 'benchmarks')).filter((name) => !elsewhere.includes(name))
+/** Only a machine with a GPU can record the results of `gpu`. */
+const measured = benchmarks.filter((name) => name !== 'gpu' || existsSync(join(root, 'benchmarks/gpu/results')))
 
 describe('the page of benchmarks', () => {
   it('starts with whole jobs, and has at most 5,000 words', () => {
@@ -37,7 +39,7 @@ describe('the page of benchmarks', () => {
     expect(figures.filter((figure) => !new RegExp(`[ (]${figure.replace('.', '\\.')}\\D`).test(page))).toEqual([])
   })
 
-  it.each(benchmarks)('names the machine of every result file of %s', (name) => {
+  it.each(measured)('names the machine of every result file of %s', (name) => {
     const files = readdirSync(join(root, 'benchmarks', name, 'results')).filter((file) => file.endsWith('-cores.json'))
     expect(files).not.toEqual([])
     for (const file of files) {
