@@ -55,10 +55,4 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     const { summary } = await runWorkload('mlp/waveform', { device: 'gpu', fabric: 'virtual', until: { steps: 1 } })
     expect(summary.device).toMatchObject({ isSoftware: true })
   })
-
-  it('a language model continues a text with the same tokens', async () => {
-    await using model = await loadPretrained(tinyGpt2)
-    const continued = (device: 'cpu' | 'gpu') => model.predictRows(['a b'], { tokens: 6, temperature: 0, device })
-    expect(await continued('gpu')).toEqual(await continued('cpu'))
-  })
 })

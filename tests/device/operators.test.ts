@@ -30,7 +30,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   function run(graph: Graph, inputs: Arrays, options = {}): Arrays {
     opened ??= new Mirror(openDevice({ worker: 1 }))
     const mirror = opened
-    using program = new DeviceProgram(graph, { mirror, batchSize, ...options })
+    using program = DeviceProgram.of(graph, { mirror, batchSize, ...options })
     const outputs = Object.fromEntries(
       program.signature.outputs.map(({ name, dtype, length }) => [
         name,

@@ -1,7 +1,7 @@
 import type { F32, NumericArray } from '../../base/memory/dtype.ts'
 import { gradientPrefix, parameterPrefix } from '../../nn/graph/graph.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
-import { nextPrefix } from '../../nn/runtime/device/hlo/lower-graph.ts'
+import { nextPrefix } from '../../nn/runtime/device/hlo/signature.ts'
 import type { Mirror } from '../../nn/runtime/device/mirror.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { viewsByName } from '../parameters/layout.ts'

@@ -2,7 +2,7 @@
 import { GraphBuilder, type Value } from '../../nn/graph/builder.ts'
 import { gradientPrefix, type Graph, parameterPrefix, rowGradientPrefix, rowsPrefix } from '../../nn/graph/graph.ts'
 import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
-import { nextPrefix } from '../../nn/runtime/device/hlo/lower-graph.ts'
+import { nextPrefix } from '../../nn/runtime/device/hlo/signature.ts'
 import type { TensorInfo } from '../../nn/runtime/executable.ts'
 import type { ClipLimits } from '../parameters/clip-gradient.ts'
 import type { UpdatedRange } from './packs.ts'

@@ -23,7 +23,7 @@ import { areTokens } from '../pretrained/text-rows.ts'
 import { smallBatchFor } from './few-rows.ts'
 import { generates } from './generation/generates.ts'
 import { type GenerationOptions, generationOptions } from './generation/generation-options.ts'
-import { PackedWeights } from './generation/packed-weights.ts'
+import { SharedWeights } from './generation/shared-weights.ts'
 import { containsEstimator } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
@@ -133,7 +133,7 @@ export class TrainedModel implements AsyncDisposable {
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
   async close(): Promise<void> {
-    PackedWeights.forget(this)
+    SharedWeights.forget(this)
     await Promise.all([this.#kept.close(), this.#keptForFew.close(), this.#older?.close()])
   }
 

@@ -12,8 +12,8 @@ export interface Decoding {
   readonly width: number
   readonly padding: number
   readonly batchSize: number
-  /** Chooses the next token of a text. Undefined ends the text. */
-  next(row: number, logits: Float32Array): number | undefined
+  /** Chooses the next token of a text. Undefined ends the text. @param ids - The token of each logit (default: its position) */
+  next(row: number, logits: Float32Array, ids?: Int32Array): number | undefined
   /** Is awaited after each pass. */
   onPass(): Promise<void> | void
 }

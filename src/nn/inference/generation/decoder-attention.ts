@@ -1,4 +1,4 @@
-/** Describes an attention of a language model for `GroupQueryAttention`, the operator of ONNX Runtime that keeps a key-value cache. */
+/** Describes an attention of a language model for a backend that keeps a key-value cache. */
 import type { OnnxAttributes } from '../../../base/files/onnx.ts'
 import { elementCount, type Node, type NodeOf } from '../../graph/graph.ts'
 
@@ -13,13 +13,17 @@ export function headsOf(id: string, nodes: Nodes): number {
   return op === 'concat' ? headsOf(inputs[0]!, nodes) : elementCount(shape.slice(1, -2).map(Number))
 }
 
-/** The queries, keys and values of an attention, and the attributes of the operator. It is always causal, so only a window is passed on. */
-export function attentionOf(mixed: Node, nodes: Nodes, capacity: number): { operands: string[]; attributes: OnnxAttributes } {
+/** The queries, keys and values of an attention, and the attributes of ONNX Runtime's `GroupQueryAttention`. It is always causal. */
+export function attentionOf(mixed: Node, nodes: Nodes, capacity: number) {
   const [weights, values] = mixed.inputs as [string, string]
   let scores = nodes.get(weights)!
   let window = capacity
   for (; scores.op !== 'batchMatmul'; scores = nodes.get(scores.inputs[0]!)!) if (scores.op === 'causalMask') window = scores.attrs.window
   const heads = { num_heads: headsOf(mixed.id, nodes), kv_num_heads: headsOf(values, nodes) }
-  const attributes = { ...heads, scale: { float: scores.attrs.factor }, ...(window < capacity && { local_window_size: window }) }
-  return { operands: [...scores.inputs, values], attributes }
+  const attributes: OnnxAttributes = {
+    ...heads,
+    scale: { float: scores.attrs.factor },
+    ...(window < capacity && { local_window_size: window }),
+  }
+  return { operands: [...scores.inputs, values], attributes, factor: scores.attrs.factor, window }
 }

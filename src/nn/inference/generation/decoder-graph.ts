@@ -1,18 +1,13 @@
-/**
- * Derives the ONNX graphs of generation from the graph of a language model, so adapters work too. Every value is `[tokens, width]`, and
- * attention appends to a key-value cache in place. The weights are inputs, so ONNX Runtime reads them where they are.
- */
-import { faultText } from '../../../base/text/fault-text.ts'
+/** The ONNX graphs of generation on the CPU. The weights are inputs, so ONNX Runtime reads them where they are. */
 import { ConfigError } from '../../../base/errors.ts'
-import { cached } from '../../cached.ts'
-import { elementCount, type Node, type NodeOf, outputNamed, parameterPrefix, valueTypes } from '../../graph/graph.ts'
-import { lowerRotation } from '../../graph/ops/rotary.ts'
+import { elementCount, type NodeOf, outputNamed, parameterPrefix } from '../../graph/graph.ts'
 import type { Weighted } from '../../replace-head.ts'
 import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import type { OrtTensor } from '../../runtime/ort.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { peekValues } from '../unseen-values.ts'
 import { attentionOf, headsOf, isAttention } from './decoder-attention.ts'
+import { microsoft, TokenGraph } from './token-graph.ts'
 
 /**
  * `prompt` writes the tokens of one text into the cache. Its inputs are `tokens` `[capacity]`, and their number, `length`.
@@ -31,100 +26,41 @@ export interface Cache {
 /** The dense layers of a step read their weight in tiles of about this many elements, which stay in the processor's cache. */
 const tileElements = 2 ** 14
 
-const microsoft = 'com.microsoft'
-
 /** One graph of generation, and the tensors that it needs. */
-export class DecoderGraph {
-  readonly onnx = new OnnxBuilder()
+export class DecoderGraph extends TokenGraph<OnnxBuilder> {
   /** The inputs that are parameters, or parts of them. */
   readonly weights = new Map<string, OrtTensor>()
   readonly caches: Cache[] = []
   readonly #source: Weighted
   readonly #phase: Phase
   readonly #capacity: number
-  readonly #nodes: ReadonlyMap<string, Node>
-  readonly #types: ReturnType<typeof valueTypes>
-  readonly #names = new Map<string, string>()
-  readonly #rotations = new Map<string, (x: string) => string>()
-  readonly #tokens: string
-  readonly #positions: string
+  protected readonly tokens: string
+  protected readonly positions: string
 
   /** @param capacity - The most tokens of one text @throws {ConfigError} if a layer cannot be computed token by token */
   constructor(source: Weighted, phase: Phase, capacity: number) {
+    super(new OnnxBuilder(), source.model)
     const { graph } = source.model
     this.#source = source
     this.#phase = phase
     this.#capacity = capacity
-    this.#nodes = new Map(graph.nodes.map((node) => [node.id, node]))
-    this.#types = valueTypes(graph)
     if (phase !== 'prompt') {
-      this.#tokens = this.#input('tokens', 'batch')
-      this.#positions = this.#input('positions', 'batch')
+      this.tokens = this.#input('tokens', 'batch')
+      this.positions = this.#input('positions', 'batch')
       const { value, shape } = outputNamed(graph, 'output')
-      this.onnx.node('Identity', [this.#valueOf(value)], {}, ['logits'])
+      this.onnx.node('Identity', [this.lowered(value)], {}, ['logits'])
       this.onnx.output('logits', ['batch', shape[1]!], 'float32')
     } else {
       // The inputs have a fixed shape, so that prompts of all lengths share one binding.
       const range = [this.#integers(0), this.#input('length', 1)]
-      this.#tokens = this.onnx.emit('Slice', [this.#input('tokens', capacity), ...range])
-      this.#positions = this.onnx.emit('Slice', [this.#integers(...upTo(capacity)), ...range])
-      for (const node of graph.nodes) if (isAttention(node)) this.#valueOf(node.id)
+      this.tokens = this.onnx.emit('Slice', [this.#input('tokens', capacity), ...range])
+      this.positions = this.onnx.emit('Slice', [this.#integers(...upTo(capacity)), ...range])
+      for (const node of graph.nodes) if (isAttention(node)) this.lowered(node.id)
     }
   }
 
-  #valueOf(id: string): string {
-    const node = this.#nodes.get(id)
-    return cached(this.#names, id, () => (node ? this.#lower(node) : this.#weight(id, this.#shapeOf(id))))
-  }
-
-  #lower(node: Node): string {
-    const input = (at: number): string => this.#valueOf(node.inputs[at]!)
-    switch (node.op) {
-      case 'reshape':
-      case 'transpose':
-      case 'dropout':
-        return input(0)
-      case 'embedding':
-        return this.onnx.emit('Gather', [input(0), this.#tokens])
-      // Only the table of positions is sliced.
-      case 'slice':
-        return this.#nodes.has(node.inputs[0]!) ? input(0) : this.onnx.emit('Gather', [input(0), this.#positions])
-      case 'add':
-        return this.onnx.emit('Add', [input(0), input(1)])
-      case 'mul':
-        return this.onnx.emit('Mul', [input(0), input(1)])
-      // Only the heads of keys and values are repeated, and the attention operator does that itself.
-      case 'concat':
-        return input(0)
-      case 'rotary':
-        return this.#rotation(node.attrs.frequencies)(this.#byHead(node.inputs[0]!))
-      case 'rmsNorm': {
-        const width = Number(node.shape.at(-1))
-        const ones = this.onnx.constant(new Array<number>(width).fill(1), [width], 'float32')
-        const attributes = { epsilon: { float: node.attrs.epsilon } }
-        return this.onnx.emit('SimplifiedLayerNormalization', [this.#reshape(input(0), -1, width), ones], attributes)
-      }
-      case 'silu':
-        return this.onnx.emit('QuickGelu', [input(0)], { alpha: { float: 1 } }, microsoft)
-      case 'scale':
-        return this.onnx.emit('Mul', [input(0), this.onnx.constant([node.attrs.factor], [], 'float32')])
-      case 'layerNorm':
-        return this.onnx.emit('LayerNormalization', [input(0), input(1), input(2)], { epsilon: { float: node.attrs.epsilon } })
-      case 'relu':
-        return this.onnx.emit('Relu', [input(0)])
-      case 'gelu':
-        return this.onnx.emit('Gelu', [input(0)], {}, microsoft)
-      case 'geluTanh':
-        return this.onnx.emit('FastGelu', [input(0)], {}, microsoft)
-      case 'matmul': {
-        const product = this.#phase === 'step' ? this.#rowByRow(input(0), node.inputs[1]!) : this.#allRows(input(0), input(1))
-        return node.inputs.length === 2 ? product : this.onnx.emit('Add', [product, input(2)])
-      }
-      case 'batchMatmul':
-        return this.#attention(node)
-      default:
-        throw this.#unsupported(node, 'the layers of GPT-2 or Llama', node.op)
-    }
+  protected override product(x: string, weight: string): string {
+    return this.#phase === 'step' ? this.#rowByRow(x, weight) : this.#allRows(x, this.lowered(weight))
   }
 
   /** x·Wᵀ, as (W·xᵀ)ᵀ, because ONNX Runtime packs a copy of the second operand. */
@@ -137,30 +73,18 @@ export class DecoderGraph {
    * gets its own matrix-vector product. All rows use one tile before the next is read, so a step still reads the weight only once.
    */
   #rowByRow(x: string, weight: string): string {
-    const [units, features] = this.#shapeOf(weight) as [number, number]
+    const [units, features] = this.shapeOf(weight) as [number, number]
     // The kernel computes four outputs at once.
     const height = 4 * Math.ceil(tileElements / features / 4)
     const rest = units % height
-    const columns = this.#reshape(x, -1, features, 1)
+    const columns = this.reshape(x, -1, features, 1)
     const part = (first: number, tiles: number, rows: number): string[] => {
       if (tiles * rows === 0) return []
-      const products = this.onnx.emit('MatMul', [this.#weight(weight, [tiles, 1, rows, features], first * features), columns])
-      return [this.#reshape(this.onnx.emit('Transpose', [products], { perm: [1, 0, 2, 3] }), -1, tiles * rows)]
+      const products = this.onnx.emit('MatMul', [this.weight(weight, [tiles, 1, rows, features], first * features), columns])
+      return [this.reshape(this.onnx.emit('Transpose', [products], { perm: [1, 0, 2, 3] }), -1, tiles * rows)]
     }
     const parts = [...part(0, (units - rest) / height, height), ...part(units - rest, 1, rest)]
     return parts.length === 1 ? parts[0]! : this.onnx.emit('Concat', parts, { axis: 1 })
-  }
-
-  /** A value of attention as `[tokens, heads, width]`. */
-  #byHead(id: string): string {
-    return this.#reshape(this.#valueOf(id), -1, headsOf(id, this.#nodes), this.#shapeOf(id).at(-1)!)
-  }
-
-  #rotation(frequencies: readonly number[]): (x: string) => string {
-    return cached(this.#rotations, frequencies.join(), () => {
-      const positions = this.#reshape(this.onnx.emit('Cast', [this.#positions], { to: 1 }), -1, 1, 1)
-      return lowerRotation(this.onnx, positions, frequencies)
-    })
   }
 
   /** Appends `more` zeros to each head of `[tokens, heads, width]`. A negative number removes elements. */
@@ -168,16 +92,15 @@ export class DecoderGraph {
     return more === 0 ? x : this.onnx.emit('Pad', [x, this.onnx.constant([0, 0, 0, 0, 0, more], [6], 'int64')])
   }
 
-  /** @param mixed - The product of the attention weights and the values. */
-  #attention(mixed: NodeOf<'batchMatmul'>): string {
-    const { operands, attributes } = attentionOf(mixed, this.#nodes, this.#capacity)
-    const [heads, keyHeads] = [headsOf(mixed.id, this.#nodes), headsOf(mixed.inputs[1]!, this.#nodes)]
+  protected override attention(mixed: NodeOf<'batchMatmul'>): string {
+    const { operands, attributes } = attentionOf(mixed, this.nodes, this.#capacity)
+    const [heads, keyHeads] = [headsOf(mixed.id, this.nodes), headsOf(mixed.inputs[1]!, this.nodes)]
     // The operator needs heads whose width is a multiple of 8.
     const ownWidth = Number(mixed.shape.at(-1))
     const width = 8 * Math.ceil(ownWidth / 8)
     const isStep = this.#phase !== 'prompt'
     const sequences = operands.map((id) =>
-      this.#reshape(this.#padHeads(this.#byHead(id), width - ownWidth), ...(isStep ? [-1, 1] : [1, -1]), headsOf(id, this.#nodes) * width),
+      this.reshape(this.#padHeads(this.byHead(id), width - ownWidth), ...(isStep ? [-1, 1] : [1, -1]), headsOf(id, this.nodes) * width),
     )
     const caches = ['keys', 'values'].map((kind): Cache => {
       const [input, output, shape] = [`${kind}${mixed.id}`, `more ${kind}${mixed.id}`, [keyHeads, this.#capacity, width] as const]
@@ -188,20 +111,20 @@ export class DecoderGraph {
     this.caches.push(...caches)
     // The operator takes the last position of each text, and a bound for their lengths.
     const lengths = isStep
-      ? [this.#positions, this.#integers(this.#capacity)]
+      ? [this.positions, this.#integers(this.#capacity)]
       : [this.onnx.emit('Sub', ['length', this.#integers(1)]), 'length']
     const [inputs, result] = [[...sequences, ...caches.map(({ input }) => input), ...lengths], `mixed${mixed.id}`]
     this.onnx.node('GroupQueryAttention', inputs, attributes, [result, ...caches.map(({ output }) => output)], microsoft)
-    return this.#reshape(this.#padHeads(this.#reshape(result, -1, heads, width), ownWidth - width), -1, heads * ownWidth)
+    return this.reshape(this.#padHeads(this.reshape(result, -1, heads, width), ownWidth - width), -1, heads * ownWidth)
   }
 
   /** Declares an input for the elements of a parameter from `start` on. */
-  #weight(id: string, shape: readonly number[], start = 0): string {
+  protected override weight(id: string, shape: readonly number[], start = 0): string {
     const name = `${id} ${shape.join()} ${start}`
     const length = elementCount(shape)
     const data = peekValues(this.#source)[id.slice(parameterPrefix.length)]?.subarray(start, start + length) as Float32Array<ArrayBuffer>
     if (data?.length !== length)
-      throw new ConfigError(`predict: the values of ${id} do not fit — expected the shape [${this.#shapeOf(id).join(', ')}]`)
+      throw new ConfigError(`predict: the values of ${id} do not fit — expected the shape [${this.shapeOf(id).join(', ')}]`)
     this.onnx.input(name, shape, 'float32')
     this.weights.set(name, { shape, type: 'float32', data })
     return name
@@ -212,20 +135,7 @@ export class DecoderGraph {
     return name
   }
 
-  #shapeOf(id: string): number[] {
-    return this.#types.get(id)!.shape.map(Number)
-  }
-
   #integers(...values: number[]): string {
     return this.onnx.constant(values, [values.length], 'int32')
-  }
-
-  #reshape(name: string, ...shape: number[]): string {
-    return this.onnx.emit('Reshape', [name, this.onnx.constant(shape, [shape.length], 'int64')])
-  }
-
-  #unsupported({ layer, op }: Node, expected: string, got: string): ConfigError {
-    const what = `predict: the layer ${layer ?? op} of ${this.#source.model.name} cannot generate text`
-    return new ConfigError(faultText(what, expected, got, 'give rows of tokens to get their scores'))
   }
 }

@@ -15,7 +15,7 @@ import { OrtSession, type OrtTensor } from '../../runtime/ort.ts'
 import { stepsOf } from '../../shorten.ts'
 import { peekValues } from '../unseen-values.ts'
 import { attentionOf, isAttention } from './decoder-attention.ts'
-import { PackedWeights } from './packed-weights.ts'
+import { SharedWeights } from './shared-weights.ts'
 
 /** The arrays of a step, with one row for each slot. */
 export interface StepArrays {
@@ -32,7 +32,7 @@ const known = [...views, 'embedding', 'matmul', 'add', 'mul', 'scale', 'silu', '
 
 export class PackedStep implements Disposable {
   readonly #source: Weighted
-  readonly #weights: PackedWeights
+  readonly #weights: SharedWeights<PackedMatrices>
   readonly #arrays: StepArrays
   readonly #nodes: ReadonlyMap<string, Node>
   readonly #buffers = new Map<string, F32>()
@@ -40,7 +40,7 @@ export class PackedStep implements Disposable {
   readonly #rotations = new Map<string, Float32Array>()
   #isOpen = true
 
-  private constructor(source: Weighted, weights: PackedWeights, arrays: StepArrays) {
+  private constructor(source: Weighted, weights: SharedWeights<PackedMatrices>, arrays: StepArrays) {
     const { graph } = source.model
     this.#source = source
     this.#weights = weights
@@ -53,7 +53,7 @@ export class PackedStep implements Disposable {
   static open(source: Weighted, arrays: StepArrays): PackedStep | undefined {
     const { nodes } = source.model.graph
     if (nodes.some((node) => !known.includes(node.op) || (isAttention(node) && Number(node.shape.at(-1)) % 8 !== 0))) return undefined
-    const weights = PackedWeights.of(source, () => PackedMatrices.of(matricesOf(source.model, peekValues(source))))
+    const weights = SharedWeights.of(source, 'packed', () => PackedMatrices.of(matricesOf(source.model, peekValues(source))))
     return weights && new PackedStep(source, weights, arrays)
   }
 
@@ -97,7 +97,7 @@ export class PackedStep implements Disposable {
           for (let slot = 0; slot < count; slot++) result.set(tableRow(x, tokens[slot]!, width), slot * width)
         }
       case 'matmul': {
-        const { matrices } = this.#weights
+        const matrices = this.#weights.copy
         return () => {
           matrices.multiply(node.inputs[1]!, x, result)
           if (bias) add(result, bias, result)

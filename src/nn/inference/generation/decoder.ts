@@ -16,11 +16,27 @@ export interface DecoderOptions {
   readonly mayVary?: boolean
 }
 
+/** Computes a language model token by token. Each text has a slot in the key-value cache. */
+export interface CachedDecoder extends Disposable {
+  /** Starts a text in a slot. All tokens except the last are computed at once; that is the input of the next step. */
+  begin(slot: number, prompt: readonly number[]): void
+  /** Computes the {@link logits} of the first `count` slots. */
+  step(count: number): void
+  /** The scores of the next token of a text. Use them before the next call. */
+  logits(slot: number): Float32Array
+  /** The token of each of the last {@link logits}, if only the likely tokens have one. */
+  readonly ids?: Int32Array
+  /** Adds a token to a text, as the input of the next step. */
+  append(slot: number, token: number): void
+  /** Moves a text to a free slot, because a step computes the first slots without gaps. */
+  move(from: number, to: number): void
+}
+
 /** From this many texts on, arithmetic limits a step instead of memory, so a matrix product is fastest. */
 const manyTexts = 5
 
-/** Computes a language model token by token. Each text has a slot in the key-value cache. Close it to free its native memory. */
-export class Decoder implements Disposable {
+/** The decoder of the CPU. Close it to free its native memory. */
+export class Decoder implements CachedDecoder {
   readonly #source: Weighted
   readonly #options: DecoderOptions
   readonly #graphs: Partial<Record<Phase, DecoderGraph>> = {}
@@ -50,7 +66,6 @@ export class Decoder implements Disposable {
     this.#packed = options.intraOpThreads === 1 ? PackedStep.open(source, arrays) : undefined
   }
 
-  /** Starts a text in a slot. One pass computes all tokens except the last, which is the input of the next step. */
   begin(slot: number, prompt: readonly number[]): void {
     const length = prompt.length - 1
     this.#tokens[slot] = prompt[length]!
@@ -62,25 +77,21 @@ export class Decoder implements Disposable {
     this.#runs.prompt[slot]()
   }
 
-  /** Computes the {@link logits} of the first `count` slots. */
   step(count: number): void {
     this.#runs.step[count] ??= this.#bindStep(count)
     this.#runs.step[count]()
   }
 
-  /** The scores of the next token of a text. The next step overwrites them. */
   logits(slot: number): Float32Array {
     const { vocabulary } = this.#options
     return this.#logits.subarray(slot * vocabulary, (slot + 1) * vocabulary)
   }
 
-  /** Adds a token to a text, as the input of the next step. */
   append(slot: number, token: number): void {
     this.#tokens[slot] = token
     this.#positions[slot]!++
   }
 
-  /** Moves a text to a free slot, because a step computes the first slots without gaps. */
   move(from: number, to: number): void {
     this.#tokens[to] = this.#tokens[from]!
     this.#positions[to] = this.#positions[from]!

@@ -4,6 +4,7 @@ import { throwIfAborted } from '../../../base/abort.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { DataError } from '../../../base/errors.ts'
 import { warnOnce } from '../../../base/warn.ts'
+import { deviceOf } from '../../device-choice.ts'
 import { outputNamed } from '../../graph/graph.ts'
 import { type Predictions, type PredictorOptions, predictorOptions } from '../../predictor.ts'
 import { requireOptions } from '../../../base/option-checks.ts'
@@ -15,11 +16,14 @@ import { u } from '../../../base/rng.ts'
 import { takeTurn } from '../../runtime/turn.ts'
 import type { TrainedModel } from '../trained-model.ts'
 import { type Decoding, decodeUncached } from './decode-uncached.ts'
-import { Decoder } from './decoder.ts'
+import { type CachedDecoder, Decoder } from './decoder.ts'
 import { type GenerationOptions, generationOptions } from './generation-options.ts'
 import { readPrompts } from './read-prompts.ts'
 import { sampleToken } from './sample-token.ts'
 import { predictorFor } from './score-tokens.ts'
+
+/** The number of texts in the key-value cache. */
+const usualSlots = 16
 
 /**
  * @param rows - Texts, conversations, or rows that contain them
@@ -48,10 +52,11 @@ export async function generate(
   const listeners = new Listeners()
   const tell = onText && listeners.watch(onText)
 
-  function next(row: number, logits: Float32Array): number | undefined {
+  function next(row: number, logits: Float32Array, ids?: Int32Array): number | undefined {
     const { tokens: prompt, isChat, stream, made } = states[row]!
-    const token = sampleToken(logits, temperature, topK, u(seed, 0, stream, made.length))
-    if (token < 0) throw notFinite(model.name)
+    const drawn = sampleToken(logits, temperature, topK, u(seed, 0, stream, made.length))
+    if (drawn < 0) throw notFinite(model.name)
+    const token = ids?.[drawn] ?? drawn
     const hasEnded = token === text.end || text.ends?.includes(token) || (isChat && token === endOfAnswer(text))
     if (!hasEnded) made.push(token)
     const isOver = hasEnded || made.length === tokens || prompt.length + made.length > capacity
@@ -78,17 +83,23 @@ export async function generate(
   }
 
   const starts = prompts.map((prompt) => prompt.tokens)
-  const hasCache = !text.isUncached && device === 'cpu'
+  const hasCache = !text.isUncached
   // Without a cache, one text already makes large products.
-  const batchSize = Math.min(options.batchSize ?? (hasCache ? 16 : 1), prompts.length)
-  if (hasCache) {
+  const batchSize = Math.min(options.batchSize ?? (hasCache ? usualSlots : 1), prompts.length)
+  if (hasCache && device === 'gpu' && batchSize > 0) {
+    const { DeviceDecoder } = await import('./device-decoder.ts')
+    // Each number of slots needs its own programs.
+    const slots = batchSize === 1 ? 1 : (options.batchSize ?? usualSlots)
+    using decoder = await DeviceDecoder.open(trained, { slots, capacity, topK: temperature === 0 ? 1 : topK }, options.precision)
+    await decodeCached(decoder, starts, { batchSize, next, onPass })
+  } else if (hasCache) {
     const vocabulary = outputNamed(model.graph, 'output').shape[1] as number
     // Without random draws, rounding decides only ties. Models that only continue texts never depend on the other prompts.
     const mayVary = temperature === 0 && text.answers === true
     using decoder = new Decoder(trained, { slots: batchSize, capacity, vocabulary, intraOpThreads, mayVary })
     await decodeCached(decoder, starts, { batchSize, next, onPass })
   } else if (batchSize > 0) {
-    const [opened, width] = await predictorFor(trained, capacity, { batchSize, intraOpThreads, device })
+    const [opened, width] = await predictorFor(trained, capacity, { batchSize, intraOpThreads, ...deviceOf(options) })
     await using predictor = opened
     await decodeUncached(predictor, starts, { width, padding: text.padding, batchSize, next, onPass })
   }
@@ -98,7 +109,7 @@ export async function generate(
 const atLastPosition = 'at the last position of the model (if it repeats itself, train it longer)'
 
 async function decodeCached(
-  decoder: Decoder,
+  decoder: CachedDecoder,
   prompts: readonly (readonly number[])[],
   decoding: Omit<Decoding, 'width' | 'padding'>,
 ): Promise<void> {
@@ -116,7 +127,7 @@ async function decodeCached(
     decoder.step(active.length)
     // The last slot comes first, so a text that moves to a free slot already has its token of this step.
     for (let slot = active.length - 1; slot >= 0; slot--) {
-      const token = decoding.next(active[slot]!, decoder.logits(slot))
+      const token = decoding.next(active[slot]!, decoder.logits(slot), decoder.ids)
       if (token !== undefined) decoder.append(slot, token)
       else if (next < prompts.length) await begin(slot)
       else if (slot === active.length - 1) active.pop()

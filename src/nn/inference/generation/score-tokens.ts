@@ -50,7 +50,7 @@ export async function scoreTokens(trained: TrainedModel, rows: readonly TokenRow
   const { intraOpThreads, device, precision, signal, onProgress } = options
   const [{ model, origin, table }, values] = [trained, peekValues(trained)]
   const gpuModule = device === 'gpu' ? await import('../../runtime/device/for-predictions.ts') : undefined
-  await using gpu = gpuModule && new gpuModule.ModelOnDevice(Object.values(values) as F32[], precision)
+  using gpu = gpuModule && new gpuModule.ModelOnDevice(Object.values(values) as F32[], precision)
   const widthOf = gpu ? gpuWidthsOf(trained, rows) : widthsOf(trained)
   const sums = { loss: 0, tokens: 0 }
   let done = 0

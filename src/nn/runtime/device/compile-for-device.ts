@@ -29,10 +29,10 @@ export function compileForDevice(graph: Graph, given: DeviceCompileOptions): Exe
 
   async function prepare(buffers: Buffers): Promise<DeviceProgram> {
     using _ = mirror.log.preparing()
-    program ??= new DeviceProgram(graph, options)
+    program ??= DeviceProgram.of(graph, options)
     if (isChecked || mirror.madeUp === 'all' || (mirror.madeUp === 'edges' && readsEdges)) return program
     const check = () => checkOnCpu(graph, program!, buffers, options)
-    const checked = await notedOnce(program.compiled, check, ({ isFinite }) => isFinite)
+    const checked = await notedOnce(program.compiled, check, ({ isConclusive }) => isConclusive)
     if (isReported) mirror.log.addCheck(checked)
     isChecked = true
     return program

@@ -1,4 +1,4 @@
-/** A graph that is compiled for a device. */
+/** A program that is compiled for a device. */
 import { DataError } from '../../../base/errors.ts'
 import type { I32 } from '../../../base/memory/dtype.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
@@ -7,7 +7,8 @@ import { bufferFor } from '../bind-buffers.ts'
 import type { Buffers } from '../executable.ts'
 import { type Compiled, compileOnce } from './compile-once.ts'
 import type { HostArray } from './device.ts'
-import { type HloOptions, type HloProgram, lowerToHlo } from './hlo/lower-graph.ts'
+import { type HloOptions, lowerToHlo } from './hlo/lower-graph.ts'
+import type { Argument, HloProgram } from './hlo/signature.ts'
 import type { Copy, Mirror } from './mirror.ts'
 
 export interface DeviceOptions extends Omit<HloOptions, 'capability'> {
@@ -31,14 +32,18 @@ export class DeviceProgram implements Disposable {
   /** For each lookup: an id that was out of range in any run, or 0. */
   readonly #outside: I32
 
-  /** Lowers a graph, and compiles it unless it is in the cache. */
-  constructor(graph: Graph, options: DeviceOptions) {
-    const { device, log } = options.mirror
-    const { code, ...signature } = lowerToHlo(graph, { ...options, capability: device.capability })
+  static of(graph: Graph, options: DeviceOptions): DeviceProgram {
+    const { mirror, rows } = options
+    return new DeviceProgram(lowerToHlo(graph, { ...options, capability: mirror.device.capability }), mirror, rows?.stored)
+  }
+
+  /** Compiles a program, unless it is in the cache. @param stored - The rows from which it gathers its features */
+  constructor({ code, ...signature }: HloProgram, mirror: Mirror, stored?: HostArray) {
+    const { device, log } = mirror
     this.signature = signature
     this.compiled = compileOnce(device, code, () => log.beginCompiling())
-    this.#mirror = options.mirror
-    this.#stored = options.rows?.stored
+    this.#mirror = mirror
+    this.#stored = stored
     this.#feed = new Int32Array(signature.feedLength)
     this.#outside = new Int32Array(signature.lookups.length)
     this.#mirror.keep(this.#outside)
@@ -50,9 +55,9 @@ export class DeviceProgram implements Disposable {
     const [mirror, feed] = [this.#mirror, this.#feed]
     const copiesOf = (arrays: readonly (HostArray | undefined)[]): Copy[] =>
       arrays.flatMap((host) => (host?.length ? mirror.copyOf(host) : []))
-    const named = inputs.map((input) => mirror.copyOf(bufferFor(input, buffers), input.isNarrow))
-    const read = [...named, ...copiesOf([feed, this.#stored, this.#outside])]
-    const written = copiesOf([...outputs.map((output) => bufferFor(output, buffers)), this.#outside])
+    const named = (tensors: readonly Argument[]): Copy[] => tensors.map((each) => mirror.copyOf(bufferFor(each, buffers), each.isNarrow))
+    const read = [...named(inputs), ...copiesOf([feed, this.#stored, this.#outside])]
+    const written = [...named(outputs), ...copiesOf([this.#outside])]
     const parts = fed.map((input) => {
       const { buffer, byteOffset, length } = bufferFor(input, buffers)
       return { words: new Int32Array(buffer, byteOffset, length), start: input.start }

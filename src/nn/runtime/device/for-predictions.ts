@@ -2,10 +2,13 @@
 import type { NumericArray } from '../../../base/memory/dtype.ts'
 import { note } from '../../../base/warn.ts'
 import { placeOfThisWorker, thisWorker } from '../../../data/splits/this-worker.ts'
+import { cached } from '../../cached.ts'
 import { parameterPrefix } from '../../graph/graph.ts'
 import type { Precision } from '../choice/driver-plan.ts'
 import type { CompileOptions } from '../compile.ts'
 import type { Bound, Buffers, Executable } from '../executable.ts'
+import { DeviceProgram } from './device-program.ts'
+import type { HloProgram } from './hlo/signature.ts'
 import { Mirror } from './mirror.ts'
 import { openDevice } from './open-device.ts'
 
@@ -14,21 +17,22 @@ export type CompileWith = (options: Pick<CompileOptions, 'plan' | 'device'>) => 
 
 const isFrozen = (input: string): boolean => input.startsWith(parameterPrefix)
 
-/** The parameters of a model on the GPU of this worker. All its graphs share them, and they stay there until it is closed. */
-export class ModelOnDevice implements AsyncDisposable {
-  readonly #mirror: Mirror
-  readonly #precision: Precision
+/** The parameters of a model on the GPU of this worker. All its graphs share them, and they stay there until it is released. */
+export class ModelOnDevice implements Disposable {
+  readonly mirror: Mirror
+  readonly precision: Precision
+  readonly #programs = new Map<string, DeviceProgram>()
 
   /** @throws {BackendError} BACKEND without a plugin or a GPU */
   constructor(parameters: readonly NumericArray[], precision: Precision = 'float32') {
-    this.#mirror = new Mirror(openDevice(placeOfThisWorker()), thisWorker.id <= 0 ? note : undefined)
-    this.#precision = precision
-    for (const values of parameters) this.#mirror.keep(values)
+    this.mirror = new Mirror(openDevice(placeOfThisWorker()), thisWorker.id <= 0 ? note : undefined)
+    this.precision = precision
+    for (const values of parameters) this.mirror.keep(values)
   }
 
   async compile(compileWith: CompileWith): Promise<Executable> {
-    const mirror = this.#mirror
-    const executable = await compileWith({ plan: { driver: 'xla', precision: this.#precision }, device: { mirror, isFrozen } })
+    const { mirror } = this
+    const executable = await compileWith({ plan: { driver: 'xla', precision: this.precision }, device: { mirror, isFrozen } })
     function bind(buffers: Buffers): Bound {
       const bound = executable.bind(buffers)
       return {
@@ -41,12 +45,19 @@ export class ModelOnDevice implements AsyncDisposable {
     return { ...executable, bind }
   }
 
-  close(): Promise<void> {
-    return this.#mirror.close()
+  /** A program that is not lowered from a graph. It stays loaded. */
+  program(key: string, lower: () => HloProgram): DeviceProgram {
+    return cached(this.#programs, key, () => new DeviceProgram(lower(), this.mirror))
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+  release(): void {
+    for (const program of this.#programs.values()) program[Symbol.dispose]()
+    this.#programs.clear()
+    void this.mirror.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.release()
   }
 }
 
@@ -60,7 +71,7 @@ export async function compileForPredictions(
   const executable = await model.compile(compileWith)
   async function close(): Promise<void> {
     await executable.close()
-    await model.close()
+    model.release()
   }
   return { ...executable, close, [Symbol.asyncDispose]: close }
 }

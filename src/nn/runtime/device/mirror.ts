@@ -117,7 +117,7 @@ export class Mirror {
     }
   }
 
-  /** @param isNarrow - The device holds it as bfloat16 */
+  /** @param isNarrow - The device holds it as bfloat16, so it cannot be downloaded */
   copyOf(host: HostArray, isNarrow = false): Copy {
     const overlapping = this.#within(host)
     const isSame = ({ byteOffset, length }: HostArray): boolean => byteOffset === host.byteOffset && length === host.length

@@ -7,7 +7,7 @@ import { HloBuilder } from './hlo/builder.ts'
 
 export interface Moved {
   readonly host: HostArray
-  /** The device holds it as bfloat16. No program writes such an array. */
+  /** The device holds it as bfloat16. Such an array is never downloaded. */
   readonly isNarrow: boolean
   /** It is a parameter in a flat array, so the gap to the next cache line holds only zeros. */
   readonly isPadded: boolean

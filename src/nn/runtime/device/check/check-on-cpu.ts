@@ -23,7 +23,8 @@ import { flopsPerSample } from '../../../summary.ts'
 import type { Buffers } from '../../executable.ts'
 import type { Checked } from '../device-log.ts'
 import { DeviceProgram } from '../device-program.ts'
-import { nextPrefix, programInputs } from '../hlo/lower-graph.ts'
+import { programInputs } from '../hlo/lower-graph.ts'
+import { nextPrefix } from '../hlo/signature.ts'
 import { checkOperators } from './check-operators.ts'
 import { type CheckOptions, distance, emptyArrays, onCpu, requireClose } from './on-cpu.ts'
 
@@ -49,14 +50,14 @@ export async function checkOnCpu(
   program: DeviceProgram,
   buffers: Buffers,
   options: CheckOptions,
-): Promise<Checked & { isFinite: boolean }> {
+): Promise<Checked & { isConclusive: boolean }> {
   const { mirror, batchSize, precision = 'float32', update } = options
   const rows = affordableRows(graph, batchSize)
   const few = { ...options, batchSize: rows }
-  if (overrun(graph, rows) > mostOverrun) return { error: await checkOperators(graph, { ...options, batchSize: 1 }), isFinite: true }
+  if (overrun(graph, rows) > mostOverrun) return { error: await checkOperators(graph, { ...options, batchSize: 1 }), isConclusive: true }
   // Only a whole graph ignores the rows without weight, so a subgraph is compiled again for fewer rows.
   const isCut = [...graph.inputs, ...graph.outputs].some(({ name }) => name.startsWith(edgePrefix))
-  using smaller = isCut && rows < batchSize ? new DeviceProgram(graph, few) : undefined
+  using smaller = isCut && rows < batchSize ? DeviceProgram.of(graph, few) : undefined
   for (const { name } of program.signature.inputs) mirror.show(buffers[name])
   using _ = withoutZeros(graph, buffers, options)
   const inputs = { ...buffers, ...firstRows(graph, buffers, options, rows, smaller ? rows : batchSize) }
@@ -68,9 +69,9 @@ export async function checkOnCpu(
   const names = compared.outputs.map(({ name }) => name)
   const errorsOf = (outputs: Buffers) => relativeErrors(outputs, cpu.outputs, inputs, noiseShares[precision])
   const errors = errorsOf(found)
-  const isFinite =
+  const isConclusive =
     Object.values(cpu.outputs).every((values) => !values.some(Number.isNaN)) && Number.isFinite(cpu.outputs['loss']?.[0] ?? 0)
-  if (!isFinite) return { error: 0, isFinite }
+  if (!isConclusive) return { error: 0, isConclusive }
   if (!errors.every((error) => error <= limits[precision])) {
     await checkOperators(graph, { ...options, batchSize: Math.min(rows, 4) })
     const usual = errorsOf((await onCpu(compared, shaken(compared, inputs, shakes[precision]), few)).outputs)
@@ -86,7 +87,7 @@ export async function checkOnCpu(
   }
   return {
     error: Math.max(0, ...errors),
-    isFinite,
+    isConclusive,
     seconds: cpu.seconds === undefined ? undefined : { cpu: cpu.seconds, device: device.seconds },
   }
 }

@@ -27,7 +27,7 @@ export async function checkOperators(
   const probe = probeOf(precision === 'bfloat16' ? withFusedAttention(graph) : graph)
   if (probe.outputs.length === 0) return 0
   const options = { mirror, batchSize, precision, compileForCpu }
-  using program = new DeviceProgram(probe, options)
+  using program = DeviceProgram.of(probe, options)
   const weights = new Set(probe.inputs.filter(({ shape }) => !shape.some(isBatchDim)).map(({ name }) => name))
   const all = [...program.signature.inputs, ...program.signature.fed]
   const pattern = Float32Array.from({ length: period }, (_, at) => Math.round(256 * u(1, 0, at, 0)) / 128 - 1)

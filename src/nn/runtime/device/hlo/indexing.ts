@@ -54,13 +54,15 @@ export function slicesAt(hlo: HloBuilder, x: string, dim: number, places: string
   return hlo.asStored(x, (all) => hlo.op('gather', [all, places], { shape, attributes }))
 }
 
-/** @param inputs - The array, the places and the values */
-export function scatter(hlo: HloBuilder, inputs: readonly string[], dims: string, combine = 'add'): string {
-  const regions = [hlo.combining(combine, hlo.typeOf(inputs[0]).element)]
+/** @param inputs - The array, the places and the values @param combine - The name of an operation, or `replace` */
+function scatter(hlo: HloBuilder, inputs: readonly string[], dims: string, combine = 'add'): string {
+  const { element } = hlo.typeOf(inputs[0])
+  const number: Type = { shape: [], element }
+  const regions = [combine === 'replace' ? hlo.region([number, number], ([, value]) => [value]) : hlo.combining(combine, element)]
   return hlo.op('scatter', inputs, { attributes: `scatter_dimension_numbers = #stablehlo.scatter<${dims}>`, regions })
 }
 
-/** Combines values with some rows of x. @param rows - A column of row numbers */
+/** Combines values with some rows of x. @param rows - A column of row numbers. Those beyond the last row are left out */
 export function scatterRows(hlo: HloBuilder, x: string, rows: string, values: string, combine?: string): string {
   const window = `update_window_dims = [${upTo(hlo.shapeOf(x).length).slice(1).join()}]`
   const dims = `${window}, inserted_window_dims = [0], scatter_dims_to_operand_dims = [0], index_vector_dim = 1`

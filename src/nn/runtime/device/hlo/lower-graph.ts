@@ -1,33 +1,20 @@
-/**
- * Lowers a graph to StableHLO. All arguments and results are flat, so they have the same layout on every device. Each of them costs time in
- * every run, so the small inputs of a batch share one argument, the *feed*, and small parameters can share a *pack*.
- *
- *   arguments   inputs … │ feed │ stored rows │ ids out of range
- *   results     outputs … │ ids out of range
- */
-import { sumOf } from '../../../../base/sums.ts'
+/** Lowers a graph to StableHLO, together with the steps around it that a device does itself. */
 import { bindBatch } from '../../../graph/bind.ts'
 import { consumersOf, type Graph, type GraphInput } from '../../../graph/graph.ts'
-import { summedPrefix } from '../../../graph/transforms/micro.ts'
 import { interfaceOf, tensorInfos } from '../../bind-buffers.ts'
 import type { Precision } from '../../choice/driver-plan.ts'
 import type { TensorInfo } from '../../executable.ts'
 import { lowerGraph } from '../../lower.ts'
-import { elementOf, HloBuilder, type Lookup } from './builder.ts'
+import { HloBuilder } from './builder.ts'
 import { type DrawnMask, lowerMask, maskInputs } from './dropout.ts'
 import { withFusedAttention } from './fuse-short-attention.ts'
 import { onnxNodes } from './onnx-nodes.ts'
 import { withRecomputation } from './recompute.ts'
 import { rulesFor } from './rules.ts'
+import { type HloProgram, Signature } from './signature.ts'
 import { lowerRows, rowInputs, type StoredRows } from './stored-rows.ts'
 
-/** An output with this prefix replaces the input of the same name, and takes over its memory. */
-export const nextPrefix = 'next:'
-
-/** Copying a larger input into the feed would cost more than its own upload. In elements. */
-const largestFed = 2 ** 16
-
-/** One array that holds several tensors of a graph, with zeros between them. */
+/** One argument or result that holds several tensors of a graph, with zeros between them. */
 export interface Pack {
   readonly name: string
   readonly length: number
@@ -50,15 +37,6 @@ export interface HloOptions {
   /** A graph that follows in the same program. It reads the inputs and outputs of the first by their names. */
   readonly update?: Graph | undefined
   readonly packs?: readonly Pack[] | undefined
-}
-
-export interface HloProgram {
-  readonly code: string
-  readonly inputs: readonly (TensorInfo & { readonly isNarrow: boolean; readonly isReused: boolean })[]
-  readonly fed: readonly (TensorInfo & { readonly start: number })[]
-  readonly feedLength: number
-  readonly outputs: readonly TensorInfo[]
-  readonly lookups: readonly Omit<Lookup, 'outside'>[]
 }
 
 /** The inputs that a program reads by name, before its batch size is bound. */
@@ -89,9 +67,12 @@ export function lowerToHlo(given: Graph, options: HloOptions): HloProgram {
   const { batchSize, precision = 'float32', capability = 0, update, packs = [] } = options
   const fused = precision === 'bfloat16' ? withFusedAttention(given) : given
   const graph = options.recompute ? withRecomputation(fused) : fused
-  const signature = signatureOf(graph, options)
+  const infos = (inputs: readonly GraphInput[]) => interfaceOf(bindBatch({ inputs, nodes: [], outputs: [] }, batchSize)).inputs
+  const outputs = infos([...packed(graph.outputs, packs), ...(update?.outputs ?? [])])
   const hlo = new HloBuilder(onnxNodes)
-  const values = readArguments(hlo, signature, interfaceOf(bindBatch(graph, batchSize)).inputs, options)
+  const signature = new Signature(hlo, infos(programInputs(graph, options)), outputs, narrowInputs(graph, options))
+  const { values } = signature
+  deriveInputs(hlo, values, infos(graph.inputs), options)
 
   function lower(stage: Graph): void {
     const bound = bindBatch(stage, batchSize)
@@ -102,32 +83,7 @@ export function lowerToHlo(given: Graph, options: HloOptions): HloProgram {
   lower(graph)
   for (const pack of packs) if (!values.has(pack.name)) values.set(pack.name, joined(hlo, pack, values))
   if (update) lower(update)
-
-  const results = signature.outputs.map(({ name, length }) => hlo.reshape(values.get(name)!, [length]))
-  const lookups = hlo.lookups.map(({ layer, size }) => ({ layer, size }))
-  return { ...signature, lookups, code: hlo.text(lookups.length > 0 ? [...results, idsOutside(hlo, results.length)] : results) }
-}
-
-type Signature = Omit<HloProgram, 'code' | 'lookups'>
-
-const reusingOutput = (outputs: readonly TensorInfo[]): Map<string, number> =>
-  new Map(outputs.map(({ name }, at) => [name.startsWith(nextPrefix) ? name.slice(nextPrefix.length) : summedPrefix + name, at]))
-
-function signatureOf(graph: Graph, options: HloOptions): Signature {
-  const { batchSize, update, packs } = options
-  const infos = (inputs: readonly GraphInput[]) => interfaceOf(bindBatch({ inputs, nodes: [], outputs: [] }, batchSize)).inputs
-  const [all, outputs] = [infos(programInputs(graph, options)), infos([...packed(graph.outputs, packs), ...(update?.outputs ?? [])])]
-  const [reused, narrow] = [reusingOutput(outputs), narrowInputs(graph, options)]
-  // Everything that may stay on the device has a prefix.
-  const small = all.filter(({ name, length }) => !name.includes(':') && length <= largestFed)
-  const lengthOf = (inputs: readonly TensorInfo[]): number => sumOf(inputs.map(({ length }) => length))
-  const others = all.filter((input) => !small.includes(input))
-  return {
-    inputs: others.map((input) => ({ ...input, isNarrow: narrow.has(input.name), isReused: reused.has(input.name) })),
-    fed: small.map((input, at) => ({ ...input, start: lengthOf(small.slice(0, at)) })),
-    feedLength: lengthOf(small),
-    outputs,
-  }
+  return signature.finish()
 }
 
 /** The frozen weights that only products and lookups read. */
@@ -139,18 +95,9 @@ function narrowInputs(graph: Graph, { precision, isFrozen }: HloOptions): Set<st
   return new Set(weights.filter((name) => consumers.get(name)?.every(({ op }) => readers.includes(op))))
 }
 
-/** Declares the arguments. @param needed - The inputs of the graph @returns the value of each input by its name, in any shape */
-function readArguments(hlo: HloBuilder, signature: Signature, needed: readonly TensorInfo[], options: HloOptions): Map<string, string> {
+/** Adds the inputs that are no arguments: the parts of packs, the masks and the features. */
+function deriveInputs(hlo: HloBuilder, values: Map<string, string>, needed: readonly TensorInfo[], options: HloOptions): void {
   const { batchSize, masks = {}, rows, packs = [] } = options
-  const values = new Map<string, string>()
-  const reused = reusingOutput(signature.outputs)
-  for (const { name, dtype, length, isNarrow } of signature.inputs) {
-    const argument = hlo.argument({ shape: [length], element: isNarrow ? 'bf16' : elementOf(dtype) }, reused.get(name))
-    values.set(name, isNarrow ? hlo.widen(argument) : argument)
-  }
-  const feed = signature.feedLength > 0 ? hlo.argument({ shape: [signature.feedLength], element: 'i32' }) : ''
-  for (const { name, dtype, start, length } of signature.fed)
-    values.set(name, hlo.op('bitcast_convert', [hlo.slice(feed, 0, start, start + length)], { element: elementOf(dtype) }))
   for (const pack of packs.filter(({ name }) => values.has(name)))
     for (const { name, start, length } of pack.parts) values.set(name, hlo.slice(values.get(pack.name)!, 0, start, start + length))
 
@@ -162,7 +109,6 @@ function readArguments(hlo: HloBuilder, signature: Signature, needed: readonly T
     const moves = rows.isAugmented ? hlo.reshape(values.get(rowInputs.moves)!, [batchSize, 3]) : undefined
     values.set(name, lowerRows(hlo, rows, shape, stored, values.get(rowInputs.places)!, moves))
   }
-  return values
 }
 
 function joined(hlo: HloBuilder, pack: Pack, values: ReadonlyMap<string, string>): string {
@@ -172,11 +118,4 @@ function joined(hlo: HloBuilder, pack: Pack, values: ReadonlyMap<string, string>
     return gap === 0 ? flat : hlo.pad(flat, [0], [gap])
   })
   return hlo.concat(parts, 0)
-}
-
-/** The first id that was out of range stays, so the host need not look after every run. @param result - The number of this result */
-function idsOutside(hlo: HloBuilder, result: number): string {
-  const before = hlo.argument({ shape: [hlo.lookups.length], element: 'i32' }, result)
-  const now = hlo.lookups.map(({ outside }) => hlo.reshape(outside, [1]))
-  return hlo.select(hlo.compare(before, 'EQ', hlo.scalar(0, 'i32')), hlo.concat(now, 0), before)
 }
