@@ -36,7 +36,7 @@ export async function* unpacked(
 ): AsyncGenerator<Uint8Array> {
   if (kind === 'stored') return yield* raw
   try {
-    yield* kind === 'zstd' ? unzstd(raw) : inflated(raw, kind === 'gzip' ? createGunzip({ chunkSize: chunkBytes }) : createInflateRaw())
+    yield* kind === 'zstd' ? unzstd(raw) : inflated(raw, (kind === 'gzip' ? createGunzip : createInflateRaw)({ chunkSize: chunkBytes }))
   } catch (error) {
     const { code, message } = error as Error & { readonly code?: unknown }
     const isOfZstd = kind === 'zstd' && (typeof code === 'number' || error instanceof RangeError || error instanceof TypeError)
