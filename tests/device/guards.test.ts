@@ -12,6 +12,7 @@ import { HloBuilder } from '../../src/nn/runtime/device/hlo/builder.ts'
 import { onnxNodes } from '../../src/nn/runtime/device/hlo/onnx-nodes.ts'
 import { tutti } from '../cli/run-command.ts'
 import { runCommand } from '../cli/start-command.ts'
+import { standInDriver } from '../install/stand-in-nvidia.ts'
 import { run } from '../systems/small-run.ts'
 import { workingFolder } from '../working-folder.ts'
 import { standInPlugin } from './stand-in-plugin.ts'
@@ -39,7 +40,7 @@ async function swapPrograms(right: Partial<TrainSpec>, wrong: Partial<TrainSpec>
 
 function usePlugin(file: string): void {
   vi.stubEnv('TUTTI_XLA_PLUGIN', file)
-  vi.stubEnv('VIRTUAL_ENV', home)
+  for (const name of ['VIRTUAL_ENV', 'HOME', 'XDG_CACHE_HOME']) vi.stubEnv(name, home)
   onTestFinished(() => void vi.unstubAllEnvs())
 }
 
@@ -119,14 +120,23 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   })
 
   it.each([
-    ['no plugin', () => '', /plugin is not installed.*pip install.*tutti doctor/],
+    ['no plugin', () => '', /plugin is not installed.*tutti install gpu.*tutti doctor/],
     ['a missing file', () => 'absent.so', /TUTTI_XLA_PLUGIN names no file/],
-    ['another kind of file', () => 'rows.csv', /rows.csv cannot be loaded.*pip install/],
-    ['a newer interface', () => standInPlugin(home, 1, 0), /has an unknown interface.*got 1\.0.*pip install/],
+    ['another kind of file', () => 'rows.csv', /rows.csv cannot be loaded.*tutti install gpu/],
+    ['a newer interface', () => standInPlugin(home, 1, 0), /has an unknown interface.*got 1\.0.*tutti install gpu/],
     ["NVIDIA's plugin without a GPU", () => cudaPlugin, /there is no GPU.*tutti doctor/],
   ])('%s ends a run', async (_, plugin, message) => {
     usePlugin(plugin())
     expectOneLine(await runCommand(`${training} --workers 2`.split(' '), home), message)
+  })
+
+  it('a run and tutti doctor explain an old driver', async () => {
+    usePlugin(cudaPlugin)
+    standInDriver(home)
+    vi.stubEnv('LD_LIBRARY_PATH', home)
+    vi.stubEnv('DRIVER', '12080')
+    expectOneLine(await runCommand(training.split(' '), home), /driver is too old.*580.*update the driver/)
+    expect((await runCommand(['doctor'])).stdout).toMatch(/GPU +NVIDIA's driver is too old.*GPU +update the driver/s)
   })
 
   it('too little memory gives the fix', () => {

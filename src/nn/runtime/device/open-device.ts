@@ -1,12 +1,10 @@
 /** Chooses the device of a worker. The threads of a process share one client, because each client reserves memory on its devices. */
-import { BackendError } from '../../../base/errors.ts'
-import { koffi } from '../../../base/memory/koffi.ts'
 import { pointerOfProcess } from '../../../base/memory/once-a-process.ts'
-import { faultText } from '../../../base/text/fault-text.ts'
 import type { DevicePlace } from '../../../data/splits/this-worker.ts'
 import { cached } from '../../cached.ts'
 import { Device } from './device.ts'
 import { findPlugin } from './find-plugin.ts'
+import { countGpus, requireNvidia } from './nvidia.ts'
 import { options, type OptionValue, Plugin, wordsAt } from './pjrt.ts'
 
 /** The CPU plugin pretends to have this many devices. */
@@ -29,6 +27,7 @@ export function openDevices(workers?: readonly number[]): readonly Device[] {
   const file = findPlugin()
   return cached(opened, file, () => {
     const plugin = cached(plugins, file, () => new Plugin(file))
+    if (plugin.isCuda) requireNvidia(file)
     const settings = plugin.isCuda ? cudaSettings(workers) : { cpu_device_count: softwareDevices }
     const client = pointerOfProcess(file, () => plugin.call('createClient', ...options(settings), 0, 0, 0, 0, 0)[6])
     const [, list, count] = plugin.call('devices', client, 0, 0)
@@ -41,20 +40,4 @@ function cudaSettings(workers: readonly number[] | undefined): Record<string, Op
   const count = countGpus()
   const own = workers && { visible_devices: [...new Set(workers.map((worker) => worker % count))] }
   return { preallocate: false, memory_fraction: { float: 0.95 }, ...own }
-}
-
-/** Asks NVIDIA's driver, which reserves no memory for that. It counts only the GPUs of `CUDA_VISIBLE_DEVICES`. */
-function countGpus(): number {
-  const count = new Int32Array(1)
-  const fault = (got: string): BackendError =>
-    new BackendError(faultText('gpu: there is no GPU', 'one from NVIDIA', got, 'check nvidia-smi and tutti doctor, or use the device cpu'))
-  let status: number
-  try {
-    const driver = koffi.load('libcuda.so.1')
-    status = Number(driver.func('int cuInit(unsigned flags)')(0) || driver.func('int cuDeviceGetCount(void *count)')(count))
-  } catch {
-    throw fault('no driver')
-  }
-  if (status !== 0 || count[0] === 0) throw fault(status === 0 ? 'none' : `error ${status} of CUDA`)
-  return count[0]
 }
