@@ -23,6 +23,7 @@ import { addExport } from './commands/export.ts'
 import { addFit } from './commands/fit/fit.ts'
 import { addGroup } from './commands/group/group.ts'
 import { addImport } from './commands/import.ts'
+import { addInstall } from './commands/install/install.ts'
 import { addLabel } from './commands/label/label.ts'
 import { addPlan } from './commands/plan/plan.ts'
 import { addPlay } from './commands/play.ts'
@@ -50,7 +51,7 @@ const commands: Readonly<Record<string, readonly AddCommand[]>> = {
   'Train and use a model:': [addFit, addRun, addPredict, addEvaluate, addExplain, addServe, addRuns, addExport, addData],
   'Compare and choose systems:': [addCompare, addPlan, addSystems, addWorkloads, addSuite, addClaims, addBench],
   'Other kinds of learning:': [addStream, addGroup, addSite, addLabel, addRules, addEnvironment, addPlay],
-  'Tools:': [addDoctor, addSubmit, addExec, addImport],
+  'Tools:': [addDoctor, addInstall, addSubmit, addExec, addImport],
 }
 
 const examples = `
