@@ -19,12 +19,13 @@ export async function setUp({ needs = [], again = false, withTypes = true } = {}
     return { ready: false, built: false }
   }
   const chosen = await chooseSystemPackages(needs, again)
+  const building = installAndBuild(withTypes)
   // The build needs no system packages, so it does not wait for them.
   const [state] = await Promise.all([
-    installAndBuild(withTypes),
+    building,
     // In containers, a hook of `apt-get update` deletes the downloads of another apt-get, so the images wait.
     installSystemPackages(chosen).then(() => needs.includes('slow test') && installHostImages()),
-    needs.includes('slow test') && installTestPrograms(),
+    needs.includes('slow test') && installTestPrograms(building),
   ])
   return state
 }

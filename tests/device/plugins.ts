@@ -2,13 +2,16 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { cudaRelease } from '../../src/nn/runtime/device/cuda-release.ts'
 import { skipsWithout } from '../skips-without.ts'
 
 const libraries = fileURLToPath(new URL('../../.build/xla/lib', import.meta.url))
 const packages = join(libraries, existsSync(libraries) ? readdirSync(libraries)[0]! : '', 'site-packages')
 
 export const cpuPlugin = join(packages, 'xla_plugins/xla_cpu_pjrt/xla_cpu_pjrt.so')
-export const cudaPlugin = join(packages, 'jax_plugins/xla_cuda13/xla_cuda_plugin.so')
+/** The `XDG_CACHE_HOME` in which the set-up has run `tutti install gpu`. */
+export const cudaCache = fileURLToPath(new URL('../../.build/cuda', import.meta.url))
+export const cudaPlugin = join(cudaCache, 'tutti', cudaRelease.folder, cudaRelease.plugin)
 
 process.env['TUTTI_XLA_PLUGIN'] = cpuPlugin
 process.env['TUTTI_XLA_SPOIL'] = '1'
@@ -16,7 +19,7 @@ process.env['TUTTI_XLA_SPOIL'] = '1'
 process.env['XLA_FLAGS'] = '--xla_backend_optimization_level=0 --xla_llvm_disable_expensive_passes=true'
 
 /** Call it at the top of a file. */
-export const lacksPlugins = (): boolean => skipsWithout("XLA's plugins", existsSync(cpuPlugin))
+export const lacksPlugins = (): boolean => skipsWithout("XLA's plugins", [cpuPlugin, cudaPlugin].every(existsSync))
 
 /** The norm of the difference, relative to that of `expected`. */
 export function relativeError(found: ArrayLike<number>, expected: ArrayLike<number>): number {
