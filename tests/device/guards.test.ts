@@ -32,7 +32,7 @@ async function swapPrograms(right: Partial<TrainSpec>, wrong: Partial<TrainSpec>
     vi.stubEnv('XDG_CACHE_HOME', cache)
     await run(spec)
     const files = readdirSync(join(cache, 'tutti/xla')).map((name) => join(cache, 'tutti/xla', name))
-    return files.filter((file) => !file.endsWith('.lock')).sort((a, b) => statSync(a).birthtimeMs - statSync(b).birthtimeMs)
+    return files.filter((file) => !/\.(lock|json)$/.test(file)).sort((a, b) => statSync(a).birthtimeMs - statSync(b).birthtimeMs)
   }
   const others = await programsOf(wrong)
   for (const [at, file] of (await programsOf(right)).entries()) copyFileSync(others[at]!, file)

@@ -3,11 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { lacksPlugins, relativeError } from './plugins.ts'
-import { loadPretrained, optim, readRun, runWorkload, train } from '../../dist/index.js'
+import { optim, readRun, runWorkload, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { openRecorded, recordedNames, recordedRows } from '../engine/pytorch-models.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
-import { tinyGpt2 } from '../pretrained/tiny-gpt2.ts'
 import { workingFolder } from '../working-folder.ts'
 
 const home = workingFolder('device-models')

@@ -10,6 +10,7 @@ import { packageVersion } from '../../../base/files/versions.ts'
 import { koffi } from '../../../base/memory/koffi.ts'
 import { xlaFlags } from './compile-options.ts'
 import type { Device, Loaded } from './device.ts'
+import { nvidiaVersions } from './nvidia.ts'
 
 /** The programs that were unused for the longest time are deleted above this size. */
 const mostBytes = 2 ** 30
@@ -25,7 +26,7 @@ export interface Compiled {
 export function compileOnce(device: Device, code: string, onCompile: () => void): Compiled {
   const folder = join(cacheFolder(), 'xla')
   const file = join(folder, hashOf(JSON.stringify(machineOf(device)), code))
-  const notesOf = (bytes: Uint8Array): string => join(folder, hashOf(packageVersion() + file, bytes))
+  const notesOf = (bytes: Uint8Array): string => join(folder, `${hashOf(packageVersion() + file, bytes)}.json`)
   using _lock = optional(() => locked(folder, `${file}.lock`))
   const known = optional(() => {
     const bytes = readUsed(file)
@@ -71,7 +72,7 @@ function optional<Result>(work: () => Result): Result | undefined {
 /** Everything besides the program that decides its machine code. */
 function machineOf({ plugin, name }: Device): unknown[] {
   const { size, mtimeMs } = statSync(plugin.file)
-  const processor = plugin.isCuda ? [name] : cpus()[0]?.model
+  const processor = plugin.isCuda ? [name, nvidiaVersions(plugin.file)] : cpus()[0]?.model
   return [plugin.file, size, mtimeMs, processor, xlaFlags(plugin.isCuda), process.env['XLA_FLAGS']]
 }
 
@@ -87,7 +88,7 @@ function locked(folder: string, file: string): Disposable {
 }
 
 function removeOldest(folder: string): void {
-  const names = readdirSync(folder).filter((name) => /^[\da-f]{32}$/.test(name))
+  const names = readdirSync(folder).filter((name) => /^[\da-f]{32}(\.json)?$/.test(name))
   const files = names.map((name) => ({ path: join(folder, name), stats: statSync(join(folder, name)) }))
   let bytes = 0
   for (const { path, stats } of files.sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)) {

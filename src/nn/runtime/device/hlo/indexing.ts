@@ -78,7 +78,7 @@ const firstExtreme =
   }
 
 export const indexing: Readonly<Record<string, Translation>> = {
-  Gather(hlo, [x, positions], { axis }) {
+  Gather(hlo, [x, positions], { axis = 0 }) {
     const [whole, outer, dim] = [hlo.shapeOf(x), hlo.shapeOf(positions), hlo.dimOf(x, axis)]
     const shape = whole.toSpliced(dim, 1, ...outer)
     const known = hlo.valuesOf(positions)?.map((position) => (position < 0 ? position + whole[dim] : position))
