@@ -1,6 +1,7 @@
 /** Steps, memory, the start, whole commands and generation on one GPU, next to PyTorch and JAX. See README.md. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { TuttiError } from 'tutti'
 import type { BenchContext, BenchReport, BenchRow } from 'tutti/bench'
 import { chosenJobs, type Job, nameOf, sidesOf } from './jobs.ts'
 import { resultRows } from './result-rows.ts'
@@ -22,9 +23,9 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const earlier = baselinesFile === undefined ? undefined : (JSON.parse(readFileSync(baselinesFile, 'utf8')) as BenchReport)
   const gpu = gpuFacts()
   if (!context.quick && !gpu)
-    throw new Error('bench: nvidia-smi finds no GPU — expected one of NVIDIA (add --quick to run tiny sizes without)')
+    throw new TuttiError('CONFIG', 'bench: nvidia-smi finds no GPU — expected one of NVIDIA (add --quick to run tiny sizes without)')
   if (earlier && earlier.versions['gpu'] !== gpu?.['gpu'])
-    throw new Error(`bench: ${baselinesFile} is from another GPU — expected ${gpu?.['gpu']}, got ${earlier.versions['gpu']}`)
+    throw new TuttiError('CONFIG', `bench: ${baselinesFile} is from another GPU — expected ${gpu?.['gpu']}, got ${earlier.versions['gpu']}`)
   const ofBaselines = Object.entries(earlier?.versions ?? {}).filter(([name]) => baselineLibraries.includes(name))
   known = { ...gpu, ...Object.fromEntries(ofBaselines), ...(context.quick && { sizes: 'tiny' }) }
 

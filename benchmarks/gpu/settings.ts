@@ -1,4 +1,5 @@
 /** The environment variables that choose what is measured. README.md lists them. */
+import { TuttiError } from 'tutti'
 import { type GpuCase, gpuCases, type Side, sides } from './cases.ts'
 
 /** `step` also gives the rows for memory. */
@@ -18,7 +19,7 @@ export interface Settings {
   readonly baselinesFile: string | undefined
 }
 
-/** @throws {Error} for an unknown name, or a number that is not positive */
+/** @throws {TuttiError} CONFIG for an unknown name, or a number that is not positive */
 export function readSettings(quick: boolean): Settings {
   const all = gpuCases(quick, positive('TUTTI_BENCH_SCALE', 1))
   const names = chosen(
@@ -39,12 +40,13 @@ export function readSettings(quick: boolean): Settings {
 function chosen<Name extends string>(variable: string, known: readonly Name[]): readonly Name[] {
   const given = process.env[variable] ? process.env[variable].split(',') : known
   const unknown = given.find((name) => !known.includes(name as Name))
-  if (unknown !== undefined) throw new Error(`bench: unknown name '${unknown}' in ${variable} — expected some of ${known.join(',')}`)
+  if (unknown !== undefined)
+    throw new TuttiError('CONFIG', `bench: unknown name '${unknown}' in ${variable} — expected some of ${known.join(',')}`)
   return known.filter((name) => given.includes(name))
 }
 
 function positive(variable: string, usual: number): number {
   const value = Number(process.env[variable] || usual)
   if (value > 0) return value
-  throw new Error(`bench: ${variable} cannot be used — expected a number above 0, got ${process.env[variable]}`)
+  throw new TuttiError('CONFIG', `bench: ${variable} cannot be used — expected a number above 0, got ${process.env[variable]}`)
 }
