@@ -7,6 +7,7 @@ import type { RunRecord } from '../engine/records/record.ts'
 import { readBest, readBestScore } from '../engine/checkpoint/checkpoint.ts'
 import type { TrainJob } from '../engine/job/job.ts'
 import type { RankResult } from '../engine/job/rank-result.ts'
+import { isApart } from '../engine/parameters/layout.ts'
 import { putTogether } from '../engine/sharding/parameter-shard.ts'
 import type { TrainPlan } from './prepare/train-plan.ts'
 import type { StoredWeights } from './launch/stored-weights.ts'
@@ -71,11 +72,12 @@ const modelOf = (plan: TrainPlan, values: TrainedModel['values']): TrainedModel 
 
 /** The layout may also contain parameters of the system, which do not belong to the model. */
 function modelWith(
-  { job, whole: model, table }: TrainPlan,
+  { job, whole: model, table, given }: TrainPlan,
   valuesOf: (range: TrainJob['layout']['ranges'][number]) => Float32Array,
 ): TrainedModel {
   const names = new Set(model.parameters.map(({ name }) => name))
-  const values = job.layout.ranges.filter(({ name }) => names.has(name)).map((range) => [range.name, valuesOf(range)])
+  const ranges = job.layout.ranges.filter(({ name }) => names.has(name))
+  const values = ranges.map((range) => [range.name, isApart(range, job.layout) ? given![range.name] : valuesOf(range)])
   return new TrainedModel(model, Object.fromEntries(values), table)
 }
 
@@ -85,7 +87,7 @@ export function bestModel(plan: TrainPlan, results: Results, stored: StoredWeigh
   const inMemory = results.includes(undefined) ? undefined : results[0]?.best
   const onDisk = keepBest && checkpoint ? readBestScore(checkpoint.dir) : undefined
   if (onDisk && (inMemory === undefined || isBetter(metric, onDisk.metric, inMemory.metric)))
-    return { ...onDisk, model: modelOf(plan, readBest(checkpoint!.dir)) }
+    return { ...onDisk, model: modelOf(plan, { ...plan.given, ...readBest(checkpoint!.dir) }) }
   if (inMemory === undefined) return undefined
   const model = stored ? modelOf(plan, stored.take('best')) : assembleModel(plan, results, ({ best }) => best?.parameters)
   return { step: inMemory.step, metric: inMemory.metric, model }

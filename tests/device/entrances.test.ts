@@ -27,7 +27,7 @@ async function result(line: string) {
 
 /** Each test has an empty cache, so its programs show what the device has compiled. */
 let cache = ''
-const numPrograms = (): number => globSync('tutti/xla/*', { cwd: cache, exclude: ['**/*.lock'] }).length
+const numPrograms = (): number => globSync('tutti/xla/*', { cwd: cache, exclude: ['**/*.lock', '**/*.json'] }).length
 
 function emptyCache(): void {
   cache = mkdtempSync(at('cache-'))

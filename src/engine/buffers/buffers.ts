@@ -1,5 +1,5 @@
 import { blockRange } from '../../fabric/communicator.ts'
-import type { Allocate } from '../../base/memory/allocate.ts'
+import { type Allocate, allocateEmpty } from '../../base/memory/allocate.ts'
 import type { F32, F64, I32 } from '../../base/memory/dtype.ts'
 import { carryPrefix, elementsPerSample } from '../../nn/graph/graph.ts'
 import { modelFromJSON } from '../../nn/model.ts'
@@ -61,24 +61,34 @@ export function replicaBuffers({ program, layout, optimizer }: TrainJob, allocat
 
 const sharedReplica: Replica = { parameters: new Float32Array(0), slots: [] }
 
-/** Allocates a rank's arrays in the model segment, except a shared replica. @param scoredLength - The length of `scored` */
+/** The arrays that have a place for each parameter. @param scoredLength - The length of `scored` */
+export function flatBuffers(job: TrainJob, allocate: Allocate, scoredLength: number) {
+  const { layout } = job
+  return {
+    ...(job.sharesReplica ? sharedReplica : replicaBuffers(job, allocate)),
+    gradients: allocate('float32', layout.length + tailLength, 'gradients'),
+    scored: allocate('float32', scoredLength, 'scored parameters'),
+    best: job.keepBest ? allocate('float32', layout.wholeLength, 'best parameters') : undefined,
+  }
+}
+
+/**
+ * Allocates a rank's arrays in the model segment, except a shared replica. If a step is one program on a GPU, no kernel needs the flat
+ * arrays. They are then left out too, so that the size of a segment does not limit the model.
+ */
 export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: number): TrainBuffers {
   const { layout } = job
-  const length = layout.length + tailLength
   const tallies = tallyLength(job)
-  const replica = job.sharesReplica ? sharedReplica : replicaBuffers(job, allocate)
+  const flats = flatBuffers(job, job.isOneStep ? allocateEmpty : allocate, scoredLength)
   const blocks = layout.ranges.flatMap((range) => {
     const disk = job.program.splits?.[range.name]?.disk
-    const arrays = 1 + replica.slots.length + (job.keepBest ? 1 : 0)
+    const arrays = 1 + flats.slots.length + (job.keepBest ? 1 : 0)
     return disk ? [[range.name, allocate('float32', cacheLength(disk, range, arrays), `blocks of ${range.name}`)] as const] : []
   })
   return {
-    ...replica,
-    gradients: allocate('float32', length, 'gradients'),
+    ...flats,
     blocks: Object.fromEntries(blocks),
     arrays: declaredArrays(job.program, false, (name) => allocate('float32', layout.wholeLength, `array ${name}`)),
-    scored: allocate('float32', scoredLength, 'scored parameters'),
-    best: job.keepBest ? allocate('float32', layout.wholeLength, 'best parameters') : undefined,
     scalars: allocate('float32', 16, 'scalars'),
     tally: allocate('float32', tallies, 'tally'),
     sums: allocate('float64', 2 + tallies, 'sums'),

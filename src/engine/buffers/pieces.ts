@@ -119,10 +119,10 @@ export class Pieces {
   }
 
   #weights({ weights }: Run, frame: number): Named {
-    const { job, buffers, frames } = this.#memory
+    const { job, buffers, frames, frozen } = this.#memory
     const { parameters } = buffers
     const read = weights === undefined ? parameters : (frames[frame]?.copies[weights] as F32)
-    const views = viewsByName(job.layout, read, parameterPrefix)
+    const views = { ...viewsByName(job.layout, read, parameterPrefix), ...frozen }
     // Running statistics are always read from the current parameters, because their "gradient" is the difference from the current value.
     for (const { name, offset, length, update } of job.layout.ranges)
       if (update === 'statistic') views[parameterPrefix + name] = parameters.subarray(offset, offset + length)

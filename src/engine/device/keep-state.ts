@@ -3,7 +3,6 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { specsOf } from '../exchange/coded-sum.ts'
 import { correctsMomentum } from '../compression/table.ts'
-import { updatesAtOnce } from '../program/one-step.ts'
 import { instructionsOf } from '../program/program.ts'
 import type { Augmentation } from '../rows/augmentation.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
@@ -33,6 +32,7 @@ export async function keepState(
   const replicas = [buffers.parameters, ...frames.flatMap(({ copies }) => Object.values(copies))]
   device.keepTrained(job.layout, [...replicas, buffers.gradients, ...buffers.slots])
   for (const replica of replicas) device.keepFrozen(job.layout, replica)
+  for (const values of Object.values(memory.frozen)) mirror.keep(values)
   mirror.keep(buffers.scored, true)
   for (const value of frames.flatMap(({ values }) => Object.values(values))) mirror.keep(value)
   for (const state of [carried.train, carried.evaluation]) state.keepOn(mirror)
@@ -61,8 +61,8 @@ export async function keepState(
 }
 
 function stepOf({ mirror }: WorkerDevice, memory: RankMemory, source: PlacedRows, augmentation?: Augmentation): DeviceStep | undefined {
-  const { program, optimizer, gradClipNorm, gradClipValue, model } = memory.job
-  if (optimizer.kind === 'lbfgs' || !updatesAtOnce(program, memory.rank.worldSize)) return undefined
+  const { isOneStep, optimizer, gradClipNorm, gradClipValue, model } = memory.job
+  if (!isOneStep || optimizer.kind === 'lbfgs') return undefined
   const { features, rows } = memory.staging.train[0]!
   const [input = ''] = Object.keys(model.inputs)
   const stored = features instanceof Float32Array ? DeviceRows.open(mirror, input, source, rows.length, augmentation) : undefined

@@ -135,6 +135,10 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly sumPlan?: SumPlan
   /** The backend that all workers use. */
   readonly driverPlan: DriverPlan
+  /** A single worker runs each step as one program on its GPU. */
+  readonly isOneStep?: true
+  /** The fingerprint of the frozen values in `initial`, if there are any. */
+  readonly frozenHash?: string
   /** Initial parameter values, by name (default: random, from the seed). */
   readonly initial?: Readonly<Record<string, Float32Array>>
   /** For a large model: where the ranks read the initial values that `initial` lacks, and where they write their results. */

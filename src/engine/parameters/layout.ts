@@ -77,6 +77,14 @@ export function layoutParameters(parameters: readonly Placeable[], buckets: read
   return { ranges, length, wholeLength: offset, buckets: bounds }
 }
 
+/** Whether a parameter is frozen and outside the flat buffers, as with {@link withFrozenApart}. */
+export const isApart = ({ offset }: ParameterRange, { wholeLength }: ParameterLayout): boolean => offset >= wholeLength
+
+export const hasFrozenApart = (layout: ParameterLayout): boolean => layout.ranges.some((range) => isApart(range, layout))
+
+/** Leaves the frozen parameters out of all flat buffers, and so out of checkpoints and results. A GPU needs them only once. */
+export const withFrozenApart = (layout: ParameterLayout): ParameterLayout => ({ ...layout, wholeLength: layout.length + tailLength })
+
 /** The range that an exchange covers: one bucket, or all trainable elements. The last bucket includes the tail. */
 export function exchangedRange({ buckets, length }: ParameterLayout, bucket?: number): { readonly start: number; readonly end: number } {
   const { start, end } = (bucket === undefined ? undefined : buckets[bucket]) ?? { start: 0, end: length }

@@ -1,18 +1,27 @@
 /** How the parameters of a rank get their first values, and how their last values return to the driver. */
 import type { F32 } from '../../base/memory/dtype.ts'
+import { withHugePages } from '../../base/memory/pages.ts'
+import { parameterPrefix } from '../../nn/graph/graph.ts'
 import { initialiseOne } from '../../nn/initialise.ts'
 import { parameterLength } from '../../nn/parameter.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import type { TrainJob } from '../job/job.ts'
-import { viewsByName } from '../parameters/layout.ts'
+import { isApart, viewsByName } from '../parameters/layout.ts'
 import type { ParameterShard } from '../sharding/parameter-shard.ts'
 import { WeightFiles } from './weight-files.ts'
 import type { RankMemory } from './trainer-parts.ts'
 
-/** Initialises the parameters, randomly or from given values. A rank of a sharded model draws or reads only the span of its parts. */
-export function setParameters(job: TrainJob, shard: ParameterShard, { parameters, scored }: TrainBuffers): void {
+/**
+ * Initialises the parameters, randomly or from given values. A rank of a sharded model draws or reads only the span of its parts.
+ * @returns those that are apart from the flat buffers
+ */
+export function setParameters(job: TrainJob, shard: ParameterShard, { parameters, scored }: TrainBuffers): RankMemory['frozen'] {
   const { initial, stored, model, program, seed } = job
-  const views = shard.isWhole ? viewsByName(shard.whole, parameters) : undefined
+  const apart = shard.whole.ranges
+    .filter((range) => isApart(range, shard.whole))
+    .map(({ name, length }) => [name, new Float32Array(length)] as const)
+  for (const [, values] of apart) withHugePages(new Uint8Array(values.buffer))
+  const views = shard.isWhole ? { ...viewsByName(shard.whole, parameters), ...Object.fromEntries(apart) } : undefined
   using files = new WeightFiles(stored?.isLocal === true)
   for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
     const [start, end] = shard.spanOf(spec.name)
@@ -24,6 +33,7 @@ export function setParameters(job: TrainJob, shard: ParameterShard, { parameters
     else initialiseOne(spec, row, seed, values, [start, end])
     if (!views) shard.take(spec.name, values, parameters)
   }
+  return Object.fromEntries(apart.map(([name, values]) => [parameterPrefix + name, values]))
 }
 
 /** Writes this rank's parts of a large model to the driver's file. Those of a small model are returned, for the result. */

@@ -30,7 +30,7 @@ import type { NumericArray, F32 } from '../../base/memory/dtype.ts'
 import { isBetter } from '../../nn/metrics.ts'
 import { slotNames } from '../../nn/optimizer-spec.ts'
 import { type FileWriter, writeFailure } from '../../base/files/replace-file.ts'
-import { type ParameterLayout, type ParameterRange, viewsByName } from '../parameters/layout.ts'
+import { hasFrozenApart, type ParameterLayout, type ParameterRange, viewsByName } from '../parameters/layout.ts'
 import { isAsynchronous, savesEveryRank } from '../program/program.ts'
 import { formsOf, type NamedTensor, type TensorForm } from '../../base/files/safetensors.ts'
 import { retired, type StoreState } from '../parameter-server/store.ts'
@@ -252,9 +252,13 @@ export class Saver {
     const declared = shard.isWhole && state === undefined ? Object.entries(buffers.arrays).filter(([name]) => !renewed?.has(name)) : []
     // A Program's own parameters, such as the classifier of each stage, start again if they belonged to other stages.
     const fresh = saved.programHash === job.learns ? [] : (job.program.ownParameters ?? []).map(({ name }) => name)
+    const omitted = new Set(
+      saved.state.lacksFrozen ? job.layout.ranges.filter(({ update }) => update === 'nothing').map(({ name }) => name) : [],
+    )
+    if (omitted.size > 0) best?.set(buffers.parameters)
     for (const [prefix, own] of classesOf({ parameters, slots, best, arrays: Object.fromEntries(declared) })) {
       for (const [name, view] of Object.entries(viewsByName(shard.layout, own))) {
-        if (fresh.includes(name)) continue
+        if (fresh.includes(name) || omitted.has(name)) continue
         if (shard.isWhole) read(prefix + name, view)
         // `scored` is large enough for any whole parameter.
         else shard.take(name, read(prefix + name, buffers.scored.subarray(0, shard.wholeLengthOf(name)), shard.spanOf(name)), own)
@@ -279,7 +283,7 @@ export class Saver {
 
 /** The content of `latest.json` for a job. */
 export function manifest(job: TrainJob, step: number, worldSize: number, score: ScoreState, isUnscored = false): NewManifest {
-  const { seed, globalBatchSize, driverPlan, steps, recipeWorkers } = job
+  const { seed, globalBatchSize, driverPlan, steps, recipeWorkers, frozenHash } = job
   const state = {
     score,
     seed,
@@ -290,6 +294,8 @@ export function manifest(job: TrainJob, step: number, worldSize: number, score: 
     steps,
     recipeWorkers,
     isUnscored,
+    frozenHash,
+    ...(hasFrozenApart(job.layout) && { lacksFrozen: true }),
   }
   return { step, worldSize, programHash: job.learns, perRank: savesEveryRank(job.program), state }
 }
@@ -352,6 +358,9 @@ function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void 
   if (optimizer !== job.optimizer.kind && slotNames(job.optimizer).length > 0)
     throw refuse('the optimiser', optimizer, job.optimizer.kind, 'use the same, because its state is restored')
   if (seed !== job.seed) throw refuse('seed', seed, job.seed, 'use the same, so that the order of the rows continues')
+  const { frozenHash = job.frozenHash, lacksFrozen } = saved.state
+  if ((lacksFrozen || hasFrozenApart(job.layout)) && frozenHash !== job.frozenHash)
+    throw refuse('frozen weights with the fingerprint', frozenHash, job.frozenHash ?? 'none', 'use the model with which the run began')
   if (saved.perRank !== savesEveryRank(job.program) && !job.checkpoint?.isOwn && !hadOneServer(job.program, saved)) {
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')

@@ -29,11 +29,11 @@ export interface Scoring {
 }
 
 /** Compiles and binds the evaluation graph, or its units. */
-export function* openScoring({ job, shard, buffers, staging, carried, handedOn, device }: RankMemory): RankTask<Scoring> {
+export function* openScoring({ job, shard, buffers, frozen, staging, carried, handedOn, device }: RankMemory): RankTask<Scoring> {
   const { features, target, weight, rows } = staging.evaluation
   const loss = buffers.scalars.subarray(1, 2)
   const batch = { [Object.keys(job.model.inputs)[0] as string]: features, target, weight }
-  const shared = { ...batch, loss, tally: buffers.tally, ...carried.evaluation.arrays(0, rows.length, rows.length) }
+  const shared = { ...frozen, ...batch, loss, tally: buffers.tally, ...carried.evaluation.arrays(0, rows.length, rows.length) }
 
   function scorerOf(places: readonly ParameterRange[], executable: Executable): Scorer {
     const bind = (flat: F32, values: Readonly<Record<string, NumericArray>>): Bound =>

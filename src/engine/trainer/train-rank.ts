@@ -6,8 +6,8 @@ import type { Handle } from '../../base/memory/handle.ts'
 import { Region } from '../../base/memory/region.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
-import type { TrainBuffers } from '../buffers/buffers.ts'
-import { countBytes } from '../../base/memory/allocate.ts'
+import { flatBuffers, type TrainBuffers } from '../buffers/buffers.ts'
+import { allocatePlain, countBytes } from '../../base/memory/allocate.ts'
 import { execute } from '../program/executor.ts'
 import { batchParts } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
@@ -105,17 +105,19 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   const shared = layOutShared(job, worldSize, info.sharesMemory, (...of) => rank.shared(...of))
   const own = layOutRank(rank.job, rank.rank, worldSize, info.sharesMemory, (...of) => rank.allocate(...of))
   const pushed = shared.store && { gradients: shared.store.gradients[rank.rank] as F32 }
-  const bound: TrainBuffers = { ...own.buffers, ...shared.replica, ...pushed }
+  const plain = job.isOneStep && flatBuffers(job, allocatePlain, job.layout.wholeLength)
+  const bound: TrainBuffers = { ...own.buffers, ...shared.replica, ...pushed, ...plain }
 
   openTables(job, shard, bound)
-  setParameters(job, shard, bound)
+  const frozen = setParameters(job, shard, bound)
   for (const [name, { starts }] of Object.entries(job.program.arrays ?? {}))
     if (starts === 'parameters') bound.arrays[name]?.set(bound.parameters)
   // This sets the frozen parameters, which never change.
   for (const { copies } of own.frames) for (const copy of Object.values(copies)) copy.set(bound.parameters)
   const dataKernels = kernelsFor(dataSegment)
   const device = yield* deviceOf(rank, job.driverPlan, rank.rank === 0)
-  const memory: RankMemory = { ...own, job, rank, shard, buffers: bound, staging, masks, device, divisor: bound.scalars.subarray(0, 1) }
+  const divisor = bound.scalars.subarray(0, 1)
+  const memory: RankMemory = { ...own, job, rank, shard, buffers: bound, frozen, staging, masks, device, divisor }
   const keeping = device && import('../device/keep-state.ts').then(({ keepState }) => keepState(device, memory, source, augmentation))
   const kept = keeping && (yield* waitFor(keeping))
   const buffers = kept?.buffers ?? bound

@@ -24,6 +24,8 @@ export interface RankMemory {
   readonly rank: RankEnvironment
   readonly shard: ParameterShard
   readonly buffers: TrainBuffers
+  /** The frozen parameters that are apart from the flat buffers, by the names of their inputs. */
+  readonly frozen: Readonly<Record<string, F32>>
   readonly staging: Staging
   readonly frames: readonly FrameMemory[]
   /** The dropout masks of each frame. */

@@ -1,12 +1,15 @@
 /** The memory that a worker needs outside its segments. */
+import { sumOf } from '../../base/sums.ts'
 import { largeModelBytes } from '../../data/disk/disk-arrays.ts'
 import { frameRows } from '../../engine/buffers/buffers.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
+import { isApart } from '../../engine/parameters/layout.ts'
 import { runsOf } from '../../engine/program/frames.ts'
 import { distinctRanks } from '../../engine/program/representatives.ts'
 import { hasHugeRows } from '../../engine/rows/row-plan.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
 import { workingBytes } from '../../nn/graph/working-bytes.ts'
+import { slotNames } from '../../nn/optimizer-spec.ts'
 import type { Spread } from './spread.ts'
 
 /** The code of oneDNN and of the compiled subgraphs in one process, measured on Linux. */
@@ -31,9 +34,15 @@ export function stepBytes(job: TrainJob, { workers, fabric }: Spread): number {
   return Math.max(...distinctRanks(job.program, workers).map((rank) => rankWorkingBytes(job, workers, rank)))
 }
 
+/** The weights that a worker on a GPU holds outside its segment. It never touches its gradients there, except for the first check. */
+function plainBytes({ layout, isOneStep, optimizer, keepBest }: TrainJob): number {
+  const apart = sumOf(layout.ranges.filter((range) => isApart(range, layout)).map(({ length }) => length))
+  return 4 * (apart + (isOneStep ? layout.wholeLength * (1 + slotNames(optimizer).length + Number(keepBest)) : 0))
+}
+
 /** Code and copies of weights, for each worker of a large split model or of huge rows. In other runs, they fit into the idle memory. */
 export function backendBytes(job: TrainJob, { workers, threadsPerProcess, fabric }: Spread): number {
-  if (fabric === 'virtual' || !(isLargeAndSplit(job, workers) || hasHugeRows(job.rows))) return 0
+  if (fabric === 'virtual' || !(isLargeAndSplit(job, workers) || hasHugeRows(job.rows))) return plainBytes(job)
   const largestBytes = 4 * Math.max(...job.layout.ranges.map(({ length }) => length))
-  return codeBytes / threadsPerProcess + weightCopies * largestBytes
+  return plainBytes(job) + codeBytes / threadsPerProcess + weightCopies * largestBytes
 }

@@ -1,11 +1,13 @@
 /** The driver's side of `WeightFiles`: the initial and the trained values of a large model, in scratch files. */
 import { ProtocolError, ShapeError } from '../../base/errors.ts'
 import { mappings } from '../../base/memory/mapped.ts'
+import { sumOf } from '../../base/sums.ts'
 import { formatBytes } from '../../base/text/format.ts'
 import { warn } from '../../base/warn.ts'
 import { canMapFiles, DiskArrays, largeModelBytes } from '../../data/disk/disk-arrays.ts'
 import { scratchFolder } from '../../data/disk/scratch-file.ts'
 import type { TrainJob, WeightPlace, WeightPlaces } from '../../engine/job/job.ts'
+import { isApart } from '../../engine/parameters/layout.ts'
 import { isSpread } from '../../engine/sharding/parameter-shard.ts'
 import type { WeightsQuestion } from '../../engine/trainer/weight-files.ts'
 import { parameterLength, type ParameterSpec } from '../../nn/parameter.ts'
@@ -23,13 +25,15 @@ export class StoredWeights {
 
   /** Undefined if the weights travel with the job and its results. For replicas on other hosts, that broadcast is faster. */
   static of(job: TrainJob, { workers, isLocal }: Spread): StoredWeights | undefined {
-    const sizeBytes = 4 * job.layout.wholeLength
+    const apart = job.layout.ranges.filter((range) => isApart(range, job.layout))
+    const sizeBytes = 4 * (job.layout.wholeLength + sumOf(apart.map(({ length }) => length)))
     if (sizeBytes < largeModelBytes) return undefined
     const isSplit = isSpread(job.program, workers)
     if (!isSplit && !isLocal) return undefined
     const disk = DiskArrays.forModel(sizeBytes)
-    const trained = disk && reserve(disk, job.model.parameters)
-    const best = disk && job.keepBest ? reserve(disk, job.model.parameters) : undefined
+    const returned = job.model.parameters.filter((spec) => !apart.some(({ name }) => name === spec.name))
+    const trained = disk && reserve(disk, returned)
+    const best = disk && job.keepBest ? reserve(disk, returned) : undefined
     if (disk && trained && (best || !job.keepBest)) return new StoredWeights(job, disk, { trained, ...(best && { best }) })
     disk?.file.close()
     const reason = canMapFiles()
@@ -77,7 +81,7 @@ export class StoredWeights {
   take(kind: 'trained' | 'best'): Values {
     const places = this.#results[kind]!
     const valuesOf = (spec: ParameterSpec) => new Float32Array(this.#disk.bufferAt(places[spec.name]!.at, 4 * parameterLength(spec)))
-    return Object.fromEntries(this.#specs.map((spec) => [spec.name, valuesOf(spec)]))
+    return Object.fromEntries(this.#specs.filter(({ name }) => name in places).map((spec) => [spec.name, valuesOf(spec)]))
   }
 }
 

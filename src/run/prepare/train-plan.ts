@@ -19,10 +19,8 @@ import { type CheckpointManifest, readManifest } from '../../engine/checkpoint/c
 import { hasCoresBeside } from '../../engine/exchange/overlap.ts'
 import type { JobRows, PartitionSpec, TrainJob, TrainSettings } from '../../engine/job/job.ts'
 import { layoutParameters } from '../../engine/parameters/layout.ts'
-import { passesOverZeros } from '../../engine/parameters/update-rule.ts'
 import { buildContext } from '../../engine/program/build-context.ts'
 import { learningHash } from '../../engine/program/learning-hash.ts'
-import { updatesAtOnce } from '../../engine/program/one-step.ts'
 import type { BuildContext } from '../../engine/program/parts.ts'
 import { programHash } from '../../engine/program/program.ts'
 import { fewRanks } from '../../engine/program/representatives.ts'
@@ -44,6 +42,7 @@ import { stateDictWarnings } from '../../nn/state-dict.ts'
 import { checkBatch, checkCombination, type Training } from './check-combination.ts'
 import { checkRows } from './check-rows.ts'
 import { fixedCosts } from './fixed-costs.ts'
+import { frozenHashOf, planOnGpu } from './gpu-plan.ts'
 import { defaultPartition, networkRows } from './job-rows.ts'
 import { defaultLoss, preprocessWithLoss } from './objective.ts'
 import type { PreparedSpec } from './preprocess.ts'
@@ -70,6 +69,8 @@ export interface TrainPlan extends ModelAndRows {
 export interface ModelAndRows {
   /** The model that the workers train. */
   readonly model: Model
+  /** The values with which it begins, if they were given. */
+  readonly given?: TrainedModel['values']
   /** The model that the run returns. It differs only for texts, because it also accepts longer ones than those of the run. */
   readonly whole: Model
   /** The training rows, after preprocessing. */
@@ -123,7 +124,8 @@ export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly
   if (model.stateDict?.lossWarning) warn(model.stateDict.lossWarning)
   // The loss of a file may shift the labels itself.
   if (model.stateDict && (spec.loss !== 'model' || typeof given.loss === 'function')) warnOfUnshiftedLabels(model, data)
-  return { spec, model, whole: whole ?? model, data, table, rows: [data, validation, data.test].filter((set) => set !== undefined) }
+  const rows = [data, validation, data.test].filter((set) => set !== undefined)
+  return { spec, model, whole: whole ?? model, data, table, rows, ...(spec.model instanceof TrainedModel && { given: spec.model.values }) }
 }
 
 /** The time of the forward and backward pass on `virtual`, in seconds per row. */
@@ -263,15 +265,12 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
 
   const { ownParameters = [] } = built
   const buckets = built.buckets ?? [[...context.backwardOrder, ...ownParameters.map(({ name }) => name)]]
-  const layout = layoutParameters([...model.parameters, ...ownParameters], buckets)
+  const whole = layoutParameters([...model.parameters, ...ownParameters], buckets)
   const isOnGpu = spec.device === 'gpu'
   const spelled = spellOut(built, context.graph, settings.microBatches)
-  // A device updates single rows only within the program that has computed their gradients.
-  const updatesRows = isOnGpu && updatesAtOnce(spelled, workers) && settings.microBatches === 1
-  const sparse = layout.ranges.filter(
-    (range) => updatesRows && context.tables.includes(range.name) && passesOverZeros(recipe.optimizer, range),
-  )
-  const program = isOnGpu ? { ...spelled, sparseTables: sparse.map(({ name }) => name) } : spelled
+  const { program, layout, ...ofGpu } = isOnGpu
+    ? planOnGpu(training, spelled, whole, context.tables, recipe.optimizer)
+    : { program: spelled, layout: whole }
   // Each device has its own replica, and updates all of it.
   const isInStep = !isOnGpu && learnsInStep(program, recipe.optimizer, workers)
   const isReal = spread.fabric !== 'virtual' && spec.network === undefined
@@ -295,6 +294,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     sumsBeside: !isOneMachine || hasCoresBeside(workers, intraOpThreads),
     sharesReplica: isOneMachine && isInStep,
     ...(sumPlan && { sumPlan, layout: withTablesFirst(layout, sumPlan) }),
+    ...ofGpu,
     driverPlan: initialBackend(spec, model.graph),
     ...(checkpoint && { checkpoint }),
   } satisfies Partial<TrainJob>
@@ -306,6 +306,6 @@ function optionalFields({ gradClipNorm, gradClipValue, augmentation, until, earl
     ...present({ gradClipNorm, gradClipValue, augmentation }),
     ...(until.metric !== undefined && { stopAt: { metric: until.metric } }),
     ...(earlyStopping && { patience: earlyStopping.patience }),
-    ...(model instanceof TrainedModel && { initial: { ...model.values } }),
+    ...(model instanceof TrainedModel && { initial: { ...model.values }, ...present({ frozenHash: frozenHashOf(model) }) }),
   } satisfies Partial<TrainJob>
 }

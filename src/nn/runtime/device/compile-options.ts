@@ -8,6 +8,8 @@ const onGpus = {
   // A step then is one CUDA graph, even with convolutions and recurrent layers.
   xla_gpu_enable_command_buffer: 'FUSION,CUBLAS,CUBLASLT,CUDNN,CUSTOM_CALL,DYNAMIC_SLICE_FUSION,CONVOLUTION,WHILE',
   xla_gpu_command_buffer_unroll_loops: true,
+  xla_gpu_enable_dynamic_slice_fusion: false,
+  xla_disable_hlo_passes: 'dynamic-slice-annotator',
   // Timing Triton's kernels beside those of cuBLAS would take most of the compiling.
   xla_gpu_enable_triton_gemm: false,
   // Joining the weights of products with the same input would copy them, and their results, in every step.

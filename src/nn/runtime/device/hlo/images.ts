@@ -1,6 +1,6 @@
 /** Pooling, upsampling and batch norm. They keep the dimensions of their images, so that XLA is free to choose the layout. */
 import { upTo } from '../../../../base/up-to.ts'
-import { elementCount } from '../../../graph/graph.ts'
+import { elementCount, plainStrides } from '../../../graph/graph.ts'
 import type { PoolAttributes } from '../../../graph/ops/attributes.ts'
 import type { LowerContext } from '../../../graph/ops/rule.ts'
 import type { Lowerings } from '../../lower.ts'
@@ -10,6 +10,45 @@ import { edges } from './products.ts'
 function windowOf({ kernel, stride, padding }: PoolAttributes): string {
   const border = [0, 0, ...padding]
   return [integers('window_dimensions', [1, 1, ...kernel]), integers('window_strides', [1, 1, ...stride]), edges(border, border)].join()
+}
+
+/** XLA's own gradient stores five large arrays and scatters them. A window of up to this many elements is unrolled instead. */
+const smallWindow = 16
+
+/** Notes the first maximum of each window in one byte. Each element of x then looks at the windows that contain it. */
+function toFirstMaxima(hlo: HloBuilder, x: string, upstream: string, { kernel, stride, padding }: PoolAttributes): string {
+  const [shape, steps, border] = [hlo.shapeOf(upstream), [1, 1, ...stride], [0, 0, ...padding]]
+  const padded = hlo.pad(x, border, border, undefined, hlo.scalar(Number.NEGATIVE_INFINITY))
+  const spans = shape.map((extent, dim) => (extent - 1) * steps[dim] + 1)
+  const offsets = upTo(elementCount(kernel)).map((at) => [
+    0,
+    0,
+    ...plainStrides(kernel).map((size, dim) => Math.floor(at / size) % kernel[dim]),
+  ])
+  const [first, ...others] = offsets.map((start) => {
+    const limits = start.map((from, dim) => from + spans[dim])
+    const attributes = [integers('start_indices', start), integers('limit_indices', limits), integers('strides', steps)].join()
+    return hlo.op('slice', [padded], { shape, attributes })
+  })
+  let [highest, place] = [first, hlo.spread(hlo.scalar(0, 'ui8'), shape)]
+  for (const [at, values] of others.entries()) {
+    const isHigher = hlo.compare(values, 'GT', highest)
+    place = hlo.select(isHigher, hlo.scalar(1 + at, 'ui8'), place)
+    highest = hlo.select(isHigher, values, highest)
+  }
+  const places = hlo.op('optimization_barrier', [place])
+  const parts = offsets.map((start, at) => {
+    const own = hlo.select(hlo.compare(places, 'EQ', hlo.scalar(at, 'ui8')), upstream, hlo.scalar(0))
+    const low = start.map((from, dim) => from - border[dim])
+    const high = hlo.shapeOf(x).map((extent, dim) => extent - low[dim] - spans[dim])
+    return hlo.pad(
+      own,
+      low,
+      high,
+      steps.map((step) => step - 1),
+    )
+  })
+  return parts.reduce(hlo.add)
 }
 
 export function poolingRules(hlo: HloBuilder): Lowerings {
@@ -27,6 +66,7 @@ export function poolingRules(hlo: HloBuilder): Lowerings {
     },
     maxPool: ({ inputs: [x], type, attrs }) => pooled('maximum', Number.NEGATIVE_INFINITY, x, type.shape as Dims, attrs),
     maxPoolGradient({ inputs: [x, upstream], attrs }) {
+      if (elementCount(attrs.kernel) <= smallWindow) return toFirstMaxima(hlo, x, upstream, attrs)
       const float: Type = { shape: [], element: 'f32' }
       const regions = [hlo.region([float, float], ([a, b]) => [hlo.compare(a, 'GE', b)]), hlo.combining('add')]
       return hlo.op('select_and_scatter', [x, upstream, hlo.scalar(0)], { attributes: windowOf(attrs), regions })

@@ -13,9 +13,15 @@ export function tableRules(hlo: HloBuilder, isOfProducts: (sum: TensorType) => b
   return {
     embeddingGradient({ inputs: [ids, upstream], type }) {
       const [rows, width] = type.shape.map(Number)
-      const addTo = (table: string): string => scatterRows(hlo, table, listed(ids, 1), listed(upstream, width))
-      const result = addTo(hlo.spread(hlo.scalar(0), [rows, width]))
-      addedTo.set(result, addTo)
+      const addTo = (table: string, values: string): string => scatterRows(hlo, table, listed(ids, 1), listed(values, width))
+      const result = addTo(hlo.spread(hlo.scalar(0), [rows, width]), upstream)
+      // The values may come from the table. If XLA computed them within the scatter, it would have to copy the whole table first.
+      addedTo.set(result, (table) =>
+        addTo(
+          table,
+          hlo.asStored(upstream, (values) => hlo.op('optimization_barrier', [values])),
+        ),
+      )
       return result
     },
     add({ inputs: [a, b], type }) {

@@ -1,0 +1,39 @@
+/** The parts of a job that differ on a GPU. */
+import { createHash } from 'node:crypto'
+import type { TrainJob } from '../../engine/job/job.ts'
+import { type ParameterLayout, withFrozenApart } from '../../engine/parameters/layout.ts'
+import { passesOverZeros } from '../../engine/parameters/update-rule.ts'
+import { updatesAtOnce } from '../../engine/program/one-step.ts'
+import type { Program } from '../../engine/program/program.ts'
+import { isSpread } from '../../engine/sharding/parameter-shard.ts'
+import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
+import type { Training } from './check-combination.ts'
+
+/** @param tables - The embedding tables of which a batch uses only some rows */
+export function planOnGpu(
+  { spec, spread: { workers }, settings }: Training,
+  program: Program,
+  layout: ParameterLayout,
+  tables: readonly string[],
+  optimizer: OptimizerSpec,
+): Pick<TrainJob, 'program' | 'layout' | 'isOneStep'> {
+  // L-BFGS needs the loss for its line search.
+  const isOneStep = optimizer.kind !== 'lbfgs' && updatesAtOnce(program, workers)
+  // A device updates single rows only within the program that has computed their gradients.
+  const candidates = isOneStep && settings.microBatches === 1 ? layout.ranges.filter(({ name }) => tables.includes(name)) : []
+  const sparseTables = candidates.filter((range) => passesOverZeros(optimizer, range)).map(({ name }) => name)
+  const keepsApart = spec.model instanceof TrainedModel && !isSpread(program, workers)
+  return { program: { ...program, sparseTables }, layout: keepsApart ? withFrozenApart(layout) : layout, ...(isOneStep && { isOneStep }) }
+}
+
+/** Reading all values of a large model would take seconds, and any further training changes these too. */
+const hashedAtEachEnd = 256
+
+/** Tells a resumed run whether it has the frozen parameters that a checkpoint lacks. Undefined if the model has none. */
+export function frozenHashOf({ model, values }: TrainedModel): string | undefined {
+  const frozen = model.parameters.filter(({ update }) => update === 'nothing').flatMap(({ name }) => values[name] ?? [])
+  const hash = createHash('sha256')
+  for (const own of frozen) hash.update(Float32Array.of(...own.slice(0, hashedAtEachEnd), ...own.slice(-hashedAtEachEnd)))
+  return frozen.length === 0 ? undefined : hash.digest('hex').slice(0, 16)
+}
