@@ -6,8 +6,10 @@ import { isMainThread } from 'node:worker_threads'
 import { MemoryError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
+import type { F32 } from '../../base/memory/dtype.ts'
 import { koffi } from '../../base/memory/koffi.ts'
 import { isMapped, mappings, pieceBytes, release } from '../../base/memory/mapped.ts'
+import { closedWithRun } from '../../base/memory/run-scope.ts'
 import { freeScratchBytes, ScratchFile } from './scratch-file.ts'
 
 /** Smaller models stay in memory, because an idle process is larger than they are. */
@@ -17,7 +19,7 @@ export const largeModelBytes = 96 * 2 ** 20
 const pageBytes = 2 ** 16
 
 /** Constants of Linux. */
-const [readAndWrite, shared, dontNeed, remove] = [3, 1, 4, 9]
+const [readOnly, readAndWrite, shared, populate, dontNeed, remove] = [1, 3, 1, 0x8000, 4, 9]
 
 function loadCalls() {
   const library = koffi.load(null)
@@ -38,6 +40,16 @@ const unused = new FinalizationRegistry<{ readonly address: bigint; readonly siz
 
 /** Another thread could end without removing its mappings, which would keep their files on the disk. */
 export const canMapFiles = (): boolean => process.platform === 'linux' && isMainThread && 'load' in koffi
+
+/** Maps the floats at a place of another thread's or process's scratch file, until the run ends. Undefined if that is not possible. */
+export function mappedForRun(fd: number, at: number, length: number): F32 | undefined {
+  if (process.platform !== 'linux' || !('load' in koffi)) return undefined
+  calls ??= loadCalls()
+  const address = BigInt(calls.map(0, 4 * length, readOnly, shared | populate, fd, at))
+  if (address === -1n) return undefined
+  closedWithRun({ close: async () => void calls.unmap(address, 4 * length) })
+  return new Float32Array(koffi.view(address, 4 * length))
+}
 
 /** One scratch file with arrays. The space of an array is freed when nothing refers to it any more. */
 export class DiskArrays {

@@ -5,6 +5,8 @@
 import { closeSync, writeSync } from 'node:fs'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
+import type { F32 } from '../../base/memory/dtype.ts'
+import { mappedForRun } from '../../data/disk/disk-arrays.ts'
 import { openScratch, readScratch, type ScratchRef } from '../../data/disk/scratch-file.ts'
 import type { BytesQuestion } from '../../data/splits/answer-worker.ts'
 import { askBlocking } from '../../fabric/launchers/blocking-question.ts'
@@ -45,6 +47,16 @@ export class WeightFiles implements Disposable {
       this.#ask(question, (answer) => bytes.set(answer as Uint8Array, done))
     }
     this.flush()
+  }
+
+  /** A whole parameter that the rank only reads. On the driver's host, it shares the memory of the file. */
+  view(place: WeightPlace, length: number): F32 {
+    const fd = this.#descriptorOf(place.file)
+    const mapped = fd === undefined ? undefined : mappedForRun(fd, place.at, length)
+    if (mapped) return mapped
+    const values = new Float32Array(length)
+    this.read(place, 0, values)
+    return values
   }
 
   /** Writes elements of a parameter from `first` on. Call {@link flush} after the last ones. */
