@@ -41,6 +41,7 @@ const inner = [
   'engine/records/record.js',
   'base/cpu-clock.js',
   'base/rng.js',
+  'nn/runtime/device/for-scripts.js',
   'nn/runtime/onednn/rules/table.js',
   'engine/program/overlay.js',
   'engine/dry-run/simulate.js',

@@ -21,12 +21,4 @@ process.env['XLA_FLAGS'] = '--xla_backend_optimization_level=0 --xla_llvm_disabl
 /** Call it at the top of a file. */
 export const lacksPlugins = (): boolean => skipsWithout("XLA's plugins", [cpuPlugin, cudaPlugin].every(existsSync))
 
-/** The norm of the difference, relative to that of `expected`. */
-export function relativeError(found: ArrayLike<number>, expected: ArrayLike<number>): number {
-  let [difference, norm] = [0, 1e-12]
-  for (let at = 0; at < expected.length; at++) {
-    difference += (found[at]! - expected[at]!) ** 2
-    norm += expected[at]! ** 2
-  }
-  return found.length === expected.length ? Math.sqrt(difference / norm) : Number.NaN
-}
+export { relativeError } from '../../scripts/check-gpu/compare.ts'
