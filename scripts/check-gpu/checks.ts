@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { workloads } from 'tutti'
-import { commandPredictsAlike, fractionsIn, predictsAlike, type RunSummary, type Train, trainsAlike } from './compare.ts'
+import { commandPredictsAlike, fractionsIn, predictsAlike, type Train, trainsAlike } from './compare.ts'
 import { type Folder, tuttiScript } from './folder.ts'
 import { standInFor, writeBert, writeChats, writeLlama, writePhotos, writeReviews, writeTable } from './made-up.ts'
 import { limits } from './operators.ts'
@@ -22,9 +22,9 @@ const command =
 /** The command runs if this machine has the dataset. Otherwise `runWorkload` gets made-up rows. */
 function workload(id: string, steps: number): Check {
   return async (folder) => {
-    const isMadeUp = standInFor(workloads[id].data) !== undefined
+    const isMadeUp = (await standInFor(workloads[id].data)) !== undefined
     const train: Train = isMadeUp ? (flags) => folder.result(script('workload.ts'), `${id} ${flags}`) : command(folder, `--workload ${id}`)
-    const trained = await trainsAlike(train, steps)
+    const trained = await trainsAlike(folder, train, steps)
     const predicted = await predictsAlike((device) => folder.result(script('workload.ts'), `${id} --predict gpu --device ${device}`))
     return `${trained}; ${predicted}${isMadeUp ? '; made-up rows' : ''}`
   }
@@ -45,21 +45,21 @@ function operators(precision: keyof typeof limits, parts: number): Check {
 function table(flags: string): Check {
   return async (folder) => {
     writeTable(folder.at('rows.csv'), 4000)
-    const trained = await trainsAlike(command(folder, `--data rows.csv --target buys${flags}`), 200)
+    const trained = await trainsAlike(folder, command(folder, `--data rows.csv --target buys${flags}`), 200)
     return `${trained}; ${await commandPredictsAlike(folder, 'predict gpu rows.csv')}`
   }
 }
 
 async function photos(folder: Folder): Promise<string> {
   await writePhotos(folder.at('photos'))
-  const trained = await trainsAlike(command(folder, '--data photos'), 60)
+  const trained = await trainsAlike(folder, command(folder, '--data photos'), 60)
   return `${trained}; ${await commandPredictsAlike(folder, 'predict gpu photos')}`
 }
 
 function trainLlama(folder: Folder, flags = '', onGpu = ''): Promise<string> {
   writeLlama(folder.at('llama'))
   writeChats(folder.at('train.jsonl'))
-  return trainsAlike(command(folder, `--data train.jsonl --model llama --adapt 8${flags}`), 100, onGpu)
+  return trainsAlike(folder, command(folder, `--data train.jsonl --model llama --adapt 8${flags}`), 100, onGpu)
 }
 
 async function llama(folder: Folder): Promise<string> {
@@ -80,7 +80,11 @@ async function llama(folder: Folder): Promise<string> {
 async function encoder(folder: Folder): Promise<string> {
   writeBert(folder.at('bert'))
   writeReviews(folder.at('reviews.csv'))
-  const trained = await trainsAlike(command(folder, '--data reviews.csv --target label --text text --model bert'), 60)
+  const trained = await trainsAlike(
+    folder,
+    command(folder, '--data reviews.csv --target label --text text --model bert --learning-rate 0.002'),
+    100,
+  )
   return `${trained}; ${await commandPredictsAlike(folder, 'predict gpu reviews.csv')}`
 }
 
@@ -106,8 +110,10 @@ async function embedAndServe(folder: Folder): Promise<string> {
 /** The activations of this batch need 800 GB. */
 async function fullDevice(folder: Folder): Promise<string> {
   writeTable(folder.at('rows.csv'), 300_000)
-  const { device } = await folder.tutti<RunSummary>('run --data rows.csv --target buys --model mlp:8 --steps 1 --device gpu --out small')
-  if (device!.isSoftware) return 'left out, because a software device would use the memory of the host'
+  const { device } = await folder.tutti<{ device: { isSoftware: boolean } }>(
+    'run --data rows.csv --target buys --model mlp:8 --steps 1 --device gpu --out small',
+  )
+  if (device.isSoftware) return 'left out, because a software device would use the memory of the host'
   const line = 'run --data rows.csv --target buys --model mlp:1000000,1 --global-batch-size 200000 --steps 1 --device gpu --out large'
   const { stderr, hasFailed, lastLine } = await folder.attempt(tuttiScript, line)
   assert(hasFailed && /the memory of the device is full.*--micro-batches/.test(stderr) && !/^\s+at /m.test(stderr), lastLine)

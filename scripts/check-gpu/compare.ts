@@ -1,6 +1,6 @@
 /** The rules by which a GPU gives the results of the CPU. */
 import assert from 'node:assert/strict'
-import type { TrainRun } from 'tutti'
+import { readRun } from 'tutti'
 import type { Folder } from './folder.ts'
 
 /** Rounding sends two runs on different paths, so their losses may differ by a share and a small amount. */
@@ -19,18 +19,21 @@ export function relativeError(found: ArrayLike<number>, expected: ArrayLike<numb
   return found.length === expected.length ? Math.sqrt(difference / norm) : Number.NaN
 }
 
-export type RunSummary = TrainRun['summary']
-
 /** Runs a training command with more flags. */
-export type Train = (flags: string) => Promise<RunSummary>
+export type Train = (flags: string) => Promise<unknown>
 
 /** Trains on both devices, into the folders `gpu` and `cpu`, and resumes the run of the GPU. */
-export async function trainsAlike(train: Train, steps: number, onGpu = ''): Promise<string> {
-  const [gpu, cpu] = await Promise.all([train(`--steps ${steps} --out gpu --device gpu${onGpu}`), train(`--steps ${steps} --out cpu`)])
-  const isClose = (loss = Number.NaN): boolean => Math.abs(loss - cpu.finalLoss!) <= lossMargin.share * cpu.finalLoss! + lossMargin.amount
-  const finding = `loss ${gpu.finalLoss!.toPrecision(3)}, CPU ${cpu.finalLoss!.toPrecision(3)}`
-  assert(gpu.device !== undefined && isClose(gpu.finalLoss), finding)
-  const resumed = await train(`--steps ${steps + 1} --resume gpu --device gpu${onGpu}`)
+export async function trainsAlike(folder: Folder, train: Train, steps: number, onGpu = ''): Promise<string> {
+  await Promise.all([train(`--steps ${steps} --out gpu --device gpu${onGpu}`), train(`--steps ${steps} --out cpu`)])
+  const [{ summary: gpu }, { summary: cpu, metrics }] = [readRun(folder.at('gpu')), readRun(folder.at('cpu'))]
+  const expected = cpu.finalLoss!
+  const isClose = (loss = Number.NaN): boolean => Math.abs(loss - expected) <= lossMargin.share * expected + lossMargin.amount
+  const [first] = metrics.filter((row) => row.kind === 'step')
+  const finding = `loss ${first.loss.toPrecision(3)} to ${gpu.finalLoss!.toPrecision(3)}, CPU ${expected.toPrecision(3)}`
+  // The GPU must also make at least half of the progress, or a model that has learned little would pass without learning.
+  assert(gpu.device !== undefined && isClose(gpu.finalLoss) && gpu.finalLoss! < (first.loss + expected) / 2, finding)
+  await train(`--steps ${steps + 1} --resume gpu --device gpu${onGpu}`)
+  const resumed = readRun(folder.at('gpu')).summary
   assert(resumed.resumedAt === steps && isClose(resumed.finalLoss), `resumed at step ${resumed.resumedAt}, loss ${resumed.finalLoss}`)
   return `${finding}; first step ${gpu.device.gradientError.toExponential(0)}`
 }

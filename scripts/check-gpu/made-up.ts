@@ -52,9 +52,9 @@ const standIns: Readonly<Partial<Record<string, (rows: number, rng: Rng) => Data
 }
 
 /** Rows in the form of a published dataset that this machine lacks. Undefined if the dataset itself can be used. */
-export function standInFor(id: data.DatasetId): (() => Dataset) | undefined {
+export async function standInFor(id: string): Promise<(() => Dataset) | undefined> {
   const make = standIns[id]
-  if (make === undefined || data.whereIs(id) !== undefined) return undefined
+  if (make === undefined || (await data.whereIs(id as data.DatasetId)).found) return undefined
   return () => ({ ...make(4000, seeded(1)), test: make(1000, seeded(2)) })
 }
 

@@ -7,7 +7,7 @@ const text = { type: 'string' } as const
 const options = { steps: text, out: text, resume: text, device: text, predict: text }
 const { values: flags, positionals } = parseArgs({ options, allowPositionals: true })
 const workload = workloads[positionals[0]]
-const rows = standInFor(workload.data)?.() ?? (await data.load(workload.data, workload.dataOptions))
+const rows = (await standInFor(workload.data))?.() ?? (await data.load(workload.data as data.DatasetId, workload.dataOptions))
 const device = flags.device === 'gpu' ? 'gpu' : 'cpu'
 
 if (flags.predict === undefined) {

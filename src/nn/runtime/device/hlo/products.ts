@@ -25,6 +25,10 @@ interface ProductOptions {
 /** Multiplies the last two dimensions. A matrix b serves all rows of a, and otherwise the other dimensions broadcast. */
 export function product(hlo: HloBuilder, a: string, b: string, options: ProductOptions = {}): string {
   const { transposeA, transposeB, precision = 'float32', isNarrow } = options
+  if (precision === 'bfloat16' && !transposeA && hlo.shapeOf(a).length === 2 && hlo.shapeOf(a)[0] === 1) {
+    // For a single row, XLA would first convert the whole other operand to float32.
+    return hlo.slice(product(hlo, hlo.pad(a, [0, 0], [7, 0]), b, options), 0, 0, 1)
+  }
   const stack = hlo.shapeOf(b).length === 2 ? [] : commonShape([a, b].map((x) => hlo.shapeOf(x).slice(0, -2)))
   const operands = [a, b].map((x) => (stack.length === 0 ? x : hlo.spread(x, [...stack, ...hlo.shapeOf(x).slice(-2)])))
   const [left, right] = operands.map(hlo.shapeOf)
