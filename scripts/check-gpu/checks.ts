@@ -52,7 +52,7 @@ function table(flags: string): Check {
 
 async function photos(folder: Folder): Promise<string> {
   await writePhotos(folder.at('photos'))
-  const trained = await trainsAlike(folder, command(folder, '--data photos'), 60)
+  const trained = await trainsAlike(folder, command(folder, '--data photos --model cnn'), 60)
   return `${trained}; ${await commandPredictsAlike(folder, 'predict gpu photos')}`
 }
 
