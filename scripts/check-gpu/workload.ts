@@ -15,7 +15,7 @@ if (flags.predict === undefined) {
   const { summary } = await runWorkload(workload.id, { device, until: { steps: Number(flags.steps) }, ...folder }, {}, rows)
   console.log(JSON.stringify(summary))
 } else {
-  await using model = await loadModel(flags.predict)
+  await using model = loadModel(flags.predict)
   const { values } = await model.predict(data.take(rows.test!, 20), { device })
   console.log(JSON.stringify([...values.subarray(0, 10_000)]))
 }
