@@ -35,8 +35,7 @@ import { OwnTurns } from './own-turns.ts'
 import { stepReports } from './step-reports.ts'
 import { skip } from '../program/instructions/stores.ts'
 import { waitFor } from '../roles/role.ts'
-import { StateMark } from './state-mark.ts'
-import { changesParameters, rescuedState } from './surviving-state.ts'
+import { StepMarks } from './step-marks.ts'
 import { StepClock } from '../program/step-clock.ts'
 import type { StoreClient } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
@@ -82,11 +81,7 @@ export class Trainer implements Machine, WorkingRank {
   readonly #report: ReturnType<typeof stepReports>
   /** Present while the parameter server assigns this rank's batches. */
   #turns: OwnTurns | undefined
-  readonly #mark: StateMark
-  /** Whether this rank's own state is saved after a loss, and whether a sum overwrites its parameters. */
-  readonly #rescuesOwn: boolean
-  readonly #sumsParameters: boolean
-  #copiedAt = -1
+  readonly #marks: StepMarks
 
   constructor(parts: TrainerParts) {
     const { job, rank, coded } = parts
@@ -101,10 +96,8 @@ export class Trainer implements Machine, WorkingRank {
     this.coded = coded && new CodedSum(coded, this)
     this.gradientSum = parts.gradientSum
     this.#updated = updatedLayout(job, rank.rank, rank.worldSize)
-    this.#mark = new StateMark(rank.segment, parts.buffers.mark, (isWriting) => rank.committing(isWriting))
-    this.#rescuesOwn = rescuedState(job, rank.worldSize) === 'survivors'
-    this.#sumsParameters = [...walk(job.program.body)].some((each) => each.do !== 'combine' && changesParameters(each))
-    this.evaluator = new Evaluator(parts, this.kernels, this.#mark)
+    this.#marks = new StepMarks(parts, this.kernels)
+    this.evaluator = new Evaluator(parts, this.kernels, this.#marks.mark)
     this.saver = new Saver(parts, this.evaluator)
     this.exchanges = new Exchanges(job.program, rank)
     this.frames = new FrameRing(parts, this.kernels)
@@ -129,24 +122,14 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   perform(instruction: BasicInstruction): Work {
-    if (this.#rescuesOwn) this.#markBefore(instruction)
+    this.#marks.before(instruction, this.step, this.#isOver)
     const rule = ruleOf(instruction)
     if (this.job.costs) this.#rank.advance(secondsFor(rule.charge?.(instruction, this), this.job.costs))
     return rule.perform(instruction, this)
   }
 
-  /** State per rank is whole between two series of instructions that write it. */
-  #markBefore(instruction: BasicInstruction): void {
-    // The instructions after the last step merge the replicas, and cannot be repeated from the middle.
-    if (this.stopping || this.step === this.job.steps) this.#mark.set('step', 0)
-    if (this.#sumsParameters && this.#copiedAt !== this.step && changesParameters(instruction)) {
-      this.#mark.begin()
-      this.kernels.copy(this.#parts.buffers.parameters, this.#parts.buffers.scored)
-      this.#mark.set('isCopied', true)
-      this.#copiedAt = this.step
-    }
-    if (instruction.do === 'combine' || instruction.do === 'update' || instruction.do === 'report') this.#mark.begin()
-    else this.#mark.end()
+  get #isOver(): boolean {
+    return this.stopping || this.step === this.job.steps
   }
 
   takes(portion: number): boolean {
@@ -270,7 +253,8 @@ export class Trainer implements Machine, WorkingRank {
     if (deviceUpdate) return waitFor(deviceUpdate(this.rate, count))
     if (!this.sharesNorm) clipGradient(this.kernels, buffers.gradients, layout, this.job)
     const remaining = this.coded?.remainingRule
-    this.#mark.begin()
+    const { mark, rescuesOwn } = this.#marks
+    mark.begin()
     applyRule(
       this.kernels,
       remaining?.optimizer ?? optimizer,
@@ -289,9 +273,9 @@ export class Trainer implements Machine, WorkingRank {
       this.kernels.copy(lbfgsAccepted(buffers.slots), buffers.parameters.subarray(0, layout.length))
     }
     for (const table of this.#parts.shard.tables.values()) table.putBack(this.rate)
-    if (this.#rescuesOwn) return undefined
-    if (this.divergedAt === undefined) this.#mark.set('step', this.step + 1)
-    this.#mark.end()
+    if (rescuesOwn) return undefined
+    if (this.divergedAt === undefined) mark.set('step', this.step + 1)
+    mark.end()
     return sharesReplica ? this.#meet() : undefined
   }
 
@@ -304,16 +288,14 @@ export class Trainer implements Machine, WorkingRank {
 
   report(): RankTask | undefined {
     this.step++
-    if (this.stopping || this.step === this.job.steps) this.#finishSteps()
+    if (this.#isOver) this.#finishSteps()
     if (this.store !== undefined) this.staleness[this.store.lead] = (this.staleness[this.store.lead] ?? 0) + 1
     this.clock.endStep(this.storeClock)
     this.#parts.device?.mirror.log.endStep()
     if (this.#parts.deviceStep) return undefined
     const loss = this.#loss()
     if (!Number.isFinite(loss)) this.divergedAt ??= this.step
-    if (this.divergedAt !== undefined) this.#mark.set('step', 0)
-    else if (this.#rescuesOwn) this.#mark.set('step', this.step)
-    if (this.#sumsParameters) this.#mark.set('isCopied', false)
+    this.#marks.afterStep(this.step, this.divergedAt !== undefined)
     // Until the replicas of sites are first summed, the loss is that of one site.
     const isPrivate = this.job.rows.owners && this.job.program.replicasDiffer && this.lastSummed === 'gradients'
     this.#report(this.#progress, isPrivate ? Number.NaN : loss)
@@ -328,7 +310,7 @@ export class Trainer implements Machine, WorkingRank {
 
   /** Waits for the steps that a device has not finished. This is training, whichever instruction needs it. */
   #finishSteps(): void {
-    if (this.#parts.deviceStep === undefined) return
+    if (!this.#parts.deviceStep) return
     const from = this.clock.now()
     this.#parts.deviceStep.finish(this.#noteLoss)
     this.clock.rebook(this.clock.now() - from, 'other', 'compute')
@@ -385,11 +367,10 @@ export class Trainer implements Machine, WorkingRank {
     const isNeeded = always ? this.interrupted || !this.job.checkpoint?.isTemporary : this.saver.wanted
     if (!isNeeded) return undefined
     this.#finishSteps()
-    // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it together once they have agreed to
-    // stop.
+    // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it once they have agreed to stop.
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
     // The other ranks wait while rank 0 writes the last checkpoint, which is not training.
-    if (always && (this.stopping || this.step === this.job.steps) && !this.#rank.isVirtual) this.clock.stop()
+    if (always && this.#isOver && !this.#rank.isVirtual) this.clock.stop()
     return this.saver.save(this.#progress)
   }
 
