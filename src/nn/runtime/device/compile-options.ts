@@ -14,12 +14,15 @@ const onGpus = {
   xla_gpu_enable_triton_gemm: false,
   // Joining the weights of products with the same input would copy them, and their results, in every step.
   xla_gpu_dot_merger_threshold_mb: 0,
+  // All versions of the plugin then call cuDNN's own convolutions.
+  xla_gpu_experimental_enable_conv_fusion: false,
 }
 
 type Flag = string | number | boolean
+export type XlaFlag = readonly [name: string, value: Flag]
 
 /** The flags that tutti sets. The user overrules one by naming it in `XLA_FLAGS`. */
-export function xlaFlags(isCuda: boolean): [string, Flag][] {
+export function xlaFlags(isCuda: boolean): XlaFlag[] {
   const given = process.env['XLA_FLAGS']?.match(/(?<=--)\w+/g)
   return Object.entries({ ...everywhere, ...(isCuda && onGpus) }).filter(([name]) => !given?.includes(name))
 }
@@ -32,10 +35,10 @@ const flag = (value: Flag): number[] =>
   typeof value === 'string' ? text(1, value) : number(typeof value === 'number' ? 3 : 2, Number(value))
 
 /** A CompileOptionsProto for one replica and one partition, and its length. */
-export function compileOptions(id: number, hardwareId: number, isCuda: boolean): Field[] {
+export function compileOptions(id: number, hardwareId: number, given: readonly XlaFlag[]): Field[] {
   const assignment = [...number(1, 1), ...number(2, 1), ...nested(3, nested(1, varint(id)))]
   const build = [...number(1, hardwareId), ...number(4, 1), ...number(5, 1), ...nested(9, assignment)]
-  const flags = xlaFlags(isCuda).flatMap(([name, value]) => nested(7, [...text(1, name), ...nested(2, flag(value))]))
+  const flags = given.flatMap(([name, value]) => nested(7, [...text(1, name), ...nested(2, flag(value))]))
   const bytes = Uint8Array.from([...nested(3, build), ...flags])
   return [bytes, bytes.length]
 }

@@ -2,9 +2,10 @@
  * One device of a plugin. Its calls return before the device has finished, and only a download waits. So a failure may appear later than
  * the call that has caused it.
  */
+import { messageOf } from '../../../base/errors.ts'
 import type { NumericArray, U8 } from '../../../base/memory/dtype.ts'
 import { koffi } from '../../../base/memory/koffi.ts'
-import { compileOptions } from './compile-options.ts'
+import { compileOptions, type XlaFlag, xlaFlags } from './compile-options.ts'
 import { type Field, namedValues, type Plugin, struct, text, textAt } from './pjrt.ts'
 
 /** A flat array in the memory of a device. It never changes. */
@@ -33,7 +34,8 @@ export class Device {
   readonly capability: number
   readonly #client: bigint
   readonly #device: bigint
-  readonly #options: readonly Field[]
+  readonly #id: number
+  #flags: readonly XlaFlag[]
 
   constructor(plugin: Plugin, client: bigint, device: bigint) {
     const [, description] = plugin.call('describeDevice', device, 0)
@@ -46,7 +48,8 @@ export class Device {
     this.capability = capability ? Number(textAt(...capability)) : 0
     this.#client = client
     this.#device = device
-    this.#options = compileOptions(Number(plugin.call('deviceId', description, 0)[1]), this.hardwareId, plugin.isCuda)
+    this.#id = Number(plugin.call('deviceId', description, 0)[1])
+    this.#flags = xlaFlags(plugin.isCuda)
   }
 
   /** The most bytes that arrays have needed at once in this process, and the most that they can get. Undefined for a software device. */
@@ -57,7 +60,7 @@ export class Device {
   }
 
   compile(code: string): Loaded {
-    return this.plugin.call('compile', this.#client, programOf(code), ...this.#options, 0)[4]
+    return this.#withOptions((options) => this.plugin.call('compile', this.#client, programOf(code), ...options, 0)[4])
   }
 
   /** The bytes from which {@link load} restores a program on any device of this kind. */
@@ -74,7 +77,19 @@ export class Device {
   }
 
   load(bytes: Uint8Array): Loaded {
-    return this.plugin.call('load', this.#client, bytes, bytes.length, 0, ...this.#options)[3]
+    return this.#withOptions((options) => this.plugin.call('load', this.#client, bytes, bytes.length, 0, ...options)[3])
+  }
+
+  /** XLA removes flags over time. They only concern speed, so those that a plugin does not know are left out. */
+  #withOptions(work: (options: readonly Field[]) => Loaded): Loaded {
+    try {
+      return work(compileOptions(this.#id, this.hardwareId, this.#flags))
+    } catch (error) {
+      const known = this.#flags.filter(([name]) => !messageOf(error).includes(`No such compile option: '${name}'`))
+      if (known.length === this.#flags.length) throw error
+      this.#flags = known
+      return this.#withOptions(work)
+    }
   }
 
   unload(loaded: Loaded): void {
