@@ -41,6 +41,8 @@ const rounding = 2 ** -22
 const budget = { flops: 5e11, bytes: 2 ** 32 }
 /** If the fewest rows exceed the budget this many times, only the operators are checked. */
 const mostOverrun = 4
+/** Below this share of the budget, the operators are checked on all rows. Four would have too few values to show a rare fault. */
+const smallShare = 0.01
 /** An update is checked on its smallest tensors, up to this many elements. */
 const updatedElements = 2 ** 26
 
@@ -73,7 +75,7 @@ export async function checkOnCpu(
     Object.values(cpu.outputs).every((values) => !values.some(Number.isNaN)) && Number.isFinite(cpu.outputs['loss']?.[0] ?? 0)
   if (!isConclusive) return { error: 0, isConclusive }
   if (!errors.every((error) => error <= limits[precision])) {
-    await checkOperators(graph, { ...options, batchSize: Math.min(rows, 4) })
+    await checkOperators(graph, { ...options, batchSize: overrun(graph, rows) < smallShare ? rows : Math.min(rows, 4) })
     const usual = errorsOf((await onCpu(compared, shaken(compared, inputs, shakes[precision]), few)).outputs)
     requireClose(names, errors, (at) => limits[precision] + tolerance * (usual[at] || 0), mirror.device.name)
   }
