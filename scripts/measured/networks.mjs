@@ -62,15 +62,6 @@ export function precision() {
   ]
 }
 
-export function device() {
-  const cell = ({ ours, peer }) => (peer === null ? number(ours) : `${number(ours)} / ${number(peer)}`)
-  const lines = select(results.device, /; kernels;/).map((first) => [
-    first.case,
-    ...results.device.filter((row) => row.case === first.case).map(cell),
-  ])
-  return [captionOf(results.device), table(['tutti / JAX', 'Kernels', 'Planned memory, MiB', 'Compiling, s CPU'], lines)]
-}
-
 export function pretrained() {
   const rows = results.pretrained
   const steps = select(rows, /^step.*; PyTorch/).map((step) => {

@@ -32,7 +32,6 @@ export const results = {
   busy: read('busy', 'epyc-avx2'),
   classical: read('classical', 'epyc-avx2'),
   data: read('data', 'skylake'),
-  device: read('device', 'epyc-avx2'),
   faults: read('faults', 'skylake'),
   forecast: read('forecast', 'epyc-avx2'),
   forecastM3: read('forecast', 'm3-epyc-avx2'),

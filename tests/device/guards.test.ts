@@ -1,41 +1,65 @@
 /** A run on a device checks itself, and reports each problem in one line. */
-import { copyFileSync, mkdtempSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdtempSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { cpuPlugin, cudaPlugin, lacksPlugins } from './plugins.ts'
-import { nn, type TrainSpec } from '../../dist/index.js'
+import { nn, readRun, type TrainSpec } from '../../dist/index.js'
+import { seeded } from '../../benchmarks/gpu/files/random.ts'
+import * as layers from '../../src/nn/index.ts'
 import { requireDevice } from '../../src/run/prepare/device.ts'
 import { GraphBuilder } from '../../src/nn/graph/builder.ts'
+import { compile } from '../../src/nn/runtime/compile.ts'
+import { emptyArrays } from '../../src/nn/runtime/device/check/on-cpu.ts'
 import { Mirror } from '../../src/nn/runtime/device/mirror.ts'
 import { openDevice } from '../../src/nn/runtime/device/open-device.ts'
 import { HloBuilder } from '../../src/nn/runtime/device/hlo/builder.ts'
 import { onnxNodes } from '../../src/nn/runtime/device/hlo/onnx-nodes.ts'
+import { trainingGraph } from '../../src/nn/training-graph.ts'
 import { tutti } from '../cli/run-command.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { standInDriver } from '../install/stand-in-nvidia.ts'
 import { run } from '../systems/small-run.ts'
 import { workingFolder } from '../working-folder.ts'
-import { standInPlugin } from './stand-in-plugin.ts'
-
-type Tensor = ReturnType<typeof nn.relu>
+import { failingPlugin, standInPlugin } from './stand-in-plugin.ts'
 
 const home = workingFolder('device-guards')
 const rows = Array.from({ length: 40 }, (_, row) => `${row % 7},${row % 3},${row % 2 ? 'a' : 'b'}`)
 writeFileSync(join(home, 'rows.csv'), `x,y,label\n${rows.join('\n')}\n`)
 const training = 'run --data rows.csv --target label --steps 2 --force --device gpu'
 
+function useNewCache(): string {
+  const cache = mkdtempSync(join(home, 'cache-'))
+  vi.stubEnv('XDG_CACHE_HOME', cache)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  return cache
+}
+
 /** Fills a new cache with the programs of `wrong`, under the names of those of `right`. Both must need them in the same order. */
 async function swapPrograms(right: Partial<TrainSpec>, wrong: Partial<TrainSpec>): Promise<void> {
-  onTestFinished(() => void vi.unstubAllEnvs())
   const programsOf = async (spec: Partial<TrainSpec>): Promise<string[]> => {
-    const cache = mkdtempSync(join(home, 'cache-'))
-    vi.stubEnv('XDG_CACHE_HOME', cache)
+    const cache = useNewCache()
     await run(spec)
     const files = readdirSync(join(cache, 'tutti/xla')).map((name) => join(cache, 'tutti/xla', name))
     return files.filter((file) => !/\.(lock|json)$/.test(file)).sort((a, b) => statSync(a).birthtimeMs - statSync(b).birthtimeMs)
   }
   const others = await programsOf(wrong)
   for (const [at, file] of (await programsOf(right)).entries()) copyFileSync(others[at]!, file)
+}
+
+function deepNetwork() {
+  const { model, relu, batchNorm, dense } = layers
+  const block = (x: layers.Tensor) => relu(batchNorm(dense(x, 32, { bias: false })))
+  return model('deep', { x: [21] }, ({ x }) => dense(Array.from({ length: 12 }).reduce<layers.Tensor>(block, x), 3))
+}
+
+/** Computes gradients in bfloat16 with the modules that this file imports, so that a test can plant a fault in them. */
+async function firstStep(model: layers.Model): Promise<void> {
+  const [mirror, random] = [new Mirror(openDevice({ worker: 0 })), seeded(1)]
+  onTestFinished(() => mirror.close())
+  const options = { batchSize: 48, plan: { driver: 'xla', precision: 'bfloat16' }, device: { mirror } } as const
+  await using step = await compile(trainingGraph(model, 'cross-entropy'), options)
+  const inputs = Object.entries(emptyArrays(step.inputs)).map(([name, values]) => [name, values.map(() => 2 * random() - 1)])
+  await step.bind({ ...Object.fromEntries(inputs), ...emptyArrays(step.outputs) }).run()
 }
 
 function usePlugin(file: string): void {
@@ -77,10 +101,50 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   })
 
   it('a deep network passes, although it amplifies rounding beyond the limit', async () => {
-    const block = (x: Tensor) => nn.relu(nn.batchNorm(nn.dense(x, 32, { bias: false })))
-    const model = nn.model('deep', { x: [21] }, ({ x }) => nn.dense(Array.from({ length: 12 }).reduce<Tensor>(block, x), 3))
-    const { summary } = await run({ ...onDevice, model, precision: 'bfloat16', until: { steps: 1 } })
+    const { summary } = await run({
+      ...onDevice,
+      model: nn.modelFromJSON(deepNetwork().toJSON()),
+      precision: 'bfloat16',
+      until: { steps: 1 },
+    })
     expect(summary.device!.gradientError).toBeGreaterThan(0.1)
+  })
+
+  it('a slightly wrong gradient stops that network, with the name of the operator', async () => {
+    const { Greater } = onnxNodes
+    onTestFinished(() => void Object.assign(onnxNodes, { Greater }))
+    useNewCache()
+    await firstStep(deepNetwork())
+    // The gradient of a ReLU now forgets its smallest 2 % of the outputs. Its values stay right.
+    const tooStrict: typeof Greater = (hlo, [y], ...rest) => Greater(hlo, [y, hlo.scalar(0.02)], ...rest)
+    Object.assign(onnxNodes, { Greater: tooStrict })
+    await expect(firstStep(deepNetwork())).rejects.toThrow(/gradient 0 of relu.*differently/)
+  })
+
+  it('a second run takes the result of the check from the cache', async () => {
+    const cache = useNewCache()
+    await run(onDevice)
+    for (const file of globSync(join(cache, 'tutti/xla/*.json'))) writeFileSync(file, JSON.stringify({ error: 0.00123 }))
+    expect((await run(onDevice)).summary.device!.gradientError).toBe(0.00123)
+  })
+
+  it('a lost driver gives the fix, and the last checkpoint survives', async () => {
+    const line = 'run --data rows.csv --target label --steps 40 --checkpoint-every-seconds 0 --device gpu --json'.split(' ')
+    const whole = JSON.parse((await tutti(...line)).stdout)
+    usePlugin(failingPlugin(join(home, 'lost.so'), cpuPlugin, 'CUDA_ERROR_DEVICE_UNAVAILABLE\n    at stream.cc', { runs: 20 }))
+    expectOneLine(await runCommand([...line, '--out', 'lost'], home), /the driver or the GPU is lost.*--resume/)
+    vi.unstubAllEnvs()
+    await tutti('run', '--resume', 'lost')
+    const { summary } = readRun('lost')
+    expect(summary.resumedAt).toBeGreaterThan(0)
+    expect(summary.finalLoss).toBeCloseTo(whole.finalLoss, 5)
+  })
+
+  it('a newer plugin works, even if it has dropped a flag', async () => {
+    const flag = 'xla_allow_excess_precision'
+    usePlugin(failingPlugin(join(home, 'newer.so'), cpuPlugin, `No such compile option: '${flag}'`, { flag }))
+    const { stdout, stderr } = await runCommand(`${training} --json`.split(' '), home)
+    expect(JSON.parse(stdout), stderr).toMatchObject({ steps: 2, device: { plugin: join(home, 'newer.so') } })
   })
 
   it('an operator without a lowering is refused by name', async () => {
@@ -123,7 +187,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     ['no plugin', () => '', /plugin is not installed.*tutti install gpu.*tutti doctor/],
     ['a missing file', () => 'absent.so', /TUTTI_XLA_PLUGIN names no file/],
     ['another kind of file', () => 'rows.csv', /rows.csv cannot be loaded.*tutti install gpu/],
-    ['a newer interface', () => standInPlugin(home, 1, 0), /has an unknown interface.*got 1\.0.*tutti install gpu/],
+    ['an incompatible interface', () => standInPlugin(home, 1, 0), /has an unknown interface.*got 1\.0.*tutti install gpu/],
     ["NVIDIA's plugin without a GPU", () => cudaPlugin, /there is no GPU.*tutti doctor/],
   ])('%s ends a run', async (_, plugin, message) => {
     usePlugin(plugin())

@@ -6,6 +6,7 @@ import { data, nn, optim, runWorkload, schedule, type TrainSpec } from '../../di
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run } from '../systems/small-run.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { expectLikeCpu } from './like-cpu.ts'
 
 type Spec = Partial<TrainSpec>
 
@@ -18,15 +19,6 @@ const text = {
   ...data.fromArrays({ features: tokens, shape: [96, 6] }),
   target: { dtype: 'int32', shape: [96, 6], values: tokens },
 } as const
-
-async function expectLikeCpu(spec: Spec, limit = 1e-4) {
-  const [cpu, gpu] = [await run(spec), await run({ ...spec, device: 'gpu' })]
-  expect(gpu.summary.device?.gradientError).toBeLessThan(1e-4)
-  expect(distance(gpu, cpu)).toBeLessThan(limit)
-  expect(gpu.summary.steps).toBe(cpu.summary.steps)
-  expect(gpu.summary.finalLoss! / cpu.summary.finalLoss!).toBeCloseTo(1, 3)
-  return { cpu, gpu }
-}
 
 describe.skipIf(lacksPlugins())('on the device', () => {
   const weightDecay = 0.01
