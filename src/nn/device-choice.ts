@@ -9,7 +9,7 @@ export const deviceNames = ['cpu', 'gpu'] as const
 
 /** Where a trained network computes. */
 export interface DeviceChoice {
-  /** Processor that computes the network (default: `cpu`). `gpu` needs XLA's plugin. */
+  /** Processor that computes the network (default: `cpu`). `gpu` needs `tutti install gpu`. */
   readonly device?: (typeof deviceNames)[number]
   /** Number format on a GPU (default: `float32`, which gives the predictions of the CPU). The others are faster, but round more. */
   readonly precision?: Precision
