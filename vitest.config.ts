@@ -1,8 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
-import { isSlowFile } from './tests/slow.ts'
+import { setOfFile } from './tests/slow.ts'
 
 // Tests never use the internet: ONNX Runtime sends no telemetry, and tutti does not download missing datasets.
 process.env.ORT_DISABLE_TELEMETRY = '1'
@@ -12,26 +12,17 @@ process.env.TUTTI_AMQP_URL = ''
 // The Python packages of the tests are installed without bytecode. Unless Python may save it, each start compiles them again.
 process.env.PYTHONDONTWRITEBYTECODE = ''
 
-/** Tests that import dist/ and leave their process as they found it. */
-const sharing = ['tests/{engine,estimators,golden,released}/!(*.alone).test.ts', 'tests/systems/!(reinforcement)/*.test.ts']
+/** Tests that measure or change their process. Like a user's program, they have no flags for V8, and no share-workers.ts. */
+const alone = '**/*.alone.*.ts'
 
-/** Tests of commands, options and agents that do the same. They stay apart from `sharing`, whose tests expect warnings. */
-const sharingCommands = [
-  'tests/cli/*.test.ts',
-  'tests/contracts/{adapters,models,options,padded-categories,forecast-options,system-options}.test.ts',
-  'tests/contracts/{communicator,letters,service,shaping,traffic}.test.ts',
-  'tests/stream/!(interruptions|memory).test.ts',
-  'tests/systems/reinforcement/!(faulty-environments|gymnasium|replacement|units).test.ts',
-]
-
-/** Tests of groups. Their sites need the same threads and packages. */
-const sharingSites = ['tests/sites/*.test.ts']
-
-/** Tests that download models or packages. They share processes, too. */
-const online = ['tests/{pack,pretrained}/**/*.test.ts', 'tests/docs/site.test.ts']
-
-/** Tests that measure or count their threads and processes. Like a user's program, they have no flags for V8, and no share-workers.ts. */
-const alone = ['tests/**/*.alone.test.ts', 'tests/{compare/cases,contracts/threads,stream/memory}.test.ts']
+/** The other files of each group share a process. Some warnings come only once in a process, so the groups stay apart. */
+const sharing = {
+  commands: ['tests/{cli,stream,systems/reinforcement}/*.test.ts'],
+  // These tests download models or packages.
+  online: ['tests/{pack,pretrained}/**/*.test.ts'],
+  shared: ['tests/{engine,estimators,golden,released}/*.test.ts', 'tests/systems/!(reinforcement)/*.test.ts'],
+  sites: ['tests/sites/*.test.ts'],
+}
 
 /** Tests run much code, but each part only briefly. With its defaults, V8 would collect their small heaps again and again. */
 const largeHeap = ['--initial-old-space-size=256', '--min-semi-space-size=8', '--no-flush-bytecode']
@@ -45,34 +36,38 @@ const built = {
   hookTimeout: 240_000,
 }
 
-/** Whether a file or one of its helpers in tests/ imports the marks of slow tests. */
+/** Whether a file or one of its helpers in tests/ imports a mark whose name starts with `slow`. */
 function hasSlowMarks(file: string, seen = new Set<string>()): boolean {
   if (seen.has(file)) return false
   seen.add(file)
-  const imported = Array.from(readFileSync(file, 'utf8').matchAll(/^(?:import .*|\}) from '(\.[^']*\.ts)'$/gm), ([, name]) =>
-    join(dirname(file), name!),
-  )
-  return imported.some(
-    (each) => each === join('tests', 'slow.ts') || (each.startsWith(`tests${sep}`) && existsSync(each) && hasSlowMarks(each, seen)),
-  )
+  const imports = readFileSync(file, 'utf8').matchAll(/^(import .*|\}) from '(\.[^']*\.ts)'$/gm)
+  return imports.some(([, names, path]) => {
+    const imported = join(dirname(file), path!)
+    if (imported === join('tests', 'slow.ts')) return /\bslow/.test(names!)
+    return imported.startsWith(`tests${sep}`) && existsSync(imported) && hasSlowMarks(imported, seen)
+  })
 }
 
-/** Each set leaves out the files that have none of its tests, because loading them takes minutes in all. */
-function filesLeftOut(set: string | undefined): readonly string[] {
-  if (set !== 'slow' && set !== 'quick') return []
-  const all = ['src', 'tests'].flatMap((dir) => readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => `${dir}/${name}`))
-  return all.filter((file) => file.endsWith('.test.ts') && (set === 'quick' ? isSlowFile(file) : !isSlowFile(file) && !hasSlowMarks(file)))
+const set = process.env.TUTTI_TESTS
+
+/** The sets of CI leave out the files that have none of their tests, because loading them takes minutes in all. */
+function isLeftOut(file: string): boolean {
+  if (set !== 'quick' && set !== 'slow') return false
+  if (set === 'slow' && setOfFile(file) === 'quick') return !hasSlowMarks(file)
+  return setOfFile(file) !== set
 }
 
-const leftOut = filesLeftOut(process.env.TUTTI_TESTS)
+const leftOut = globSync('{src,tests}/**/*.test.ts')
+  .map((file) => file.replaceAll(sep, '/'))
+  .filter(isLeftOut)
 
 /** Many slow tests wait for a timeout or a server, and another file can use their core meanwhile. */
-const waitingWorkers = process.env.TUTTI_TESTS === 'slow' ? 1 : 0
+const waitingWorkers = set === 'slow' || set === 'release' ? 1 : 0
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
   const exclude = [...(test.exclude ?? []), ...leftOut]
   // Only downloads may depend on the certificates of this machine.
-  const env = test.include === online ? {} : { NODE_EXTRA_CA_CERTS: '' }
+  const env = test.include === sharing.online ? {} : { NODE_EXTRA_CA_CERTS: '' }
   return { test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 90_000, ...test, exclude, env } }
 }
 
@@ -83,24 +78,13 @@ export default defineConfig({
     // More would not help, because many tests start several workers of their own.
     maxWorkers: Math.max(2, Math.min(4, availableParallelism() + waitingWorkers)),
     projects: [
-      project({
-        name: 'dist',
-        include: ['tests/**/*.test.ts'],
-        exclude: [...alone, ...sharing, ...sharingCommands, ...sharingSites, ...online],
-        ...built,
-      }),
-      project({ name: 'dist-alone', include: alone, ...built, execArgv: [], setupFiles: [] }),
-      project({ name: 'dist-commands', include: sharingCommands, isolate: false, ...built }),
-      project({ name: 'dist-online', include: online, isolate: false, ...built }),
-      project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
-      project({ name: 'dist-sites', include: sharingSites, isolate: false, ...built }),
-      project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),
-      project({
-        name: 'src-shared',
-        include: ['src/**/*.test.ts'],
-        exclude: ['src/**/*.alone.test.ts'],
-        isolate: false,
-      }),
+      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: [alone, ...Object.values(sharing).flat()], ...built }),
+      project({ name: 'dist-alone', include: [`tests/${alone}`], ...built, execArgv: [], setupFiles: [] }),
+      ...Object.entries(sharing).map(([name, include]) =>
+        project({ name: `dist-${name}`, include, exclude: [alone], isolate: false, ...built }),
+      ),
+      project({ name: 'src', include: [`src/${alone}`] }),
+      project({ name: 'src-shared', include: ['src/**/*.test.ts'], exclude: [alone], isolate: false }),
     ],
   },
 })

@@ -1,4 +1,4 @@
-// The calls of the library that the page of a system shows. tests/docs/code.test.ts runs them. Needs dist/, so build first.
+// The calls of the library that the page of a system shows. tests/docs/code.slow.test.ts runs them. Needs dist/, so build first.
 import { readFileSync, readdirSync } from 'node:fs'
 import * as tutti from '../dist/index.js'
 import { at } from './project.mjs'

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Finds out which features of a network or its optimiser each system refuses, and writes them to features.json for the pages of the systems.
-// tests/engine/features-of-systems.test.ts checks that the accepted features train correctly, and that features.json is up to date.
+// tests/engine/features-of-systems.slow.test.ts checks that the accepted features train correctly, and that features.json is up to date.
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { data, nn, optim, train } from '../dist/index.js'

@@ -29,7 +29,7 @@ export default class ProgressReporter {
   #files = 0
   #done = 0
   #runsWholeFiles = true
-  /** The budgets are seconds of one core, and more files than cores may run at once. */
+  /** The times are seconds of one core, and more files than cores may run at once. */
   #coresPerFile = 1
   /** The start time of each file that has not ended, in ms. */
   #running = new Map()

@@ -1,4 +1,4 @@
-// How the counts of the busiest worker may grow from 8 to 32 workers. tests/contracts/many-workers.test.ts checks them, and the page of
+// How the counts of the busiest worker may grow from 8 to 32 workers. tests/contracts/many-workers.slow.test.ts checks them, and the page of
 // a system explains its exception.
 
 export const usualGrowth = { bytes: 1.25, messages: 2, work: 0.75 }

@@ -5,8 +5,8 @@ import { at, readJson } from './project.mjs'
 const file = at('.build/failed.json')
 
 /**
- * Each failure has a `kind`, a `name`, and the `set` of its run (`quick`, `slow` or `all`). The kind is `check`, `file`, or `filter` if
- * a run failed outside its files.
+ * Each failure has a `kind`, a `name`, and the `set` of its run (`quick`, `slow`, `release` or `all`). The kind is `check`, `file`, or
+ * `filter` if a run failed outside its files.
  */
 export function readFailures() {
   const failures = existsSync(file) ? readJson(file) : []

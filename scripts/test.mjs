@@ -1,10 +1,11 @@
 #!/usr/bin/env node
 // Sets up the clone if needed, then runs the checks (format, lint, types) and the tests. Each check counts as one test.
-//   npm test                     all tests except those marked as slow (tests/slow.ts)
-//   npm test -- PATH…            all tests in the files whose path contains a PATH
-//   npm test -- --failed         the checks and test files that have failed, until they pass
-//   npm run test:all             all tests
-//   npm run test:all -- --rest   only the slow tests, without the checks
+//   npm test                 the checks and the quick tests (tests/slow.ts describes the sets)
+//   npm test -- PATH…        the checks, and all tests in the files whose path contains a PATH
+//   npm test -- --failed     the checks and test files that have failed, until they pass
+//   npm run test:slow        only the slow tests
+//   npm run test:release     only the tests that CI leaves out
+//   npm run test:all         the checks and all tests
 // It prints the progress and the failures, and writes everything else to .build/tests-SET.log. The last line is always `N passed, N failed`.
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -32,7 +33,7 @@ mkdirSync(at('.build'), { recursive: true })
 rmSync(timesFile(set), { force: true })
 const { ready, built } = await setUp({ needs: ['run', 'test', ...(set === 'quick' ? [] : ['slow test'])] })
 recordTime(set, 'set-up', process.uptime())
-if (set !== 'slow' || !built) count('set-up and build', ready && built)
+if (set === 'quick' || set === 'all' || !built) count('set-up and build', ready && built)
 if (ready) await Promise.all(checks.map(runCheck))
 if (ready && filters.length > 0) await runTests()
 if (tally.failed > 0) printFailures()
@@ -41,9 +42,11 @@ console.log(`${tally.passed} passed, ${tally.failed} failed`)
 process.exitCode = tally.failed > 0 ? 1 : 0
 
 function askedWork() {
-  const paths = args.filter((argument) => argument !== '--all' && argument !== '--rest')
-  const set = args.includes('--rest') ? 'slow' : args.length === 0 ? 'quick' : 'all'
-  return { set, checks: set === 'slow' ? [] : Object.keys(allChecks), filters: paths.length > 0 ? paths : [everyFile] }
+  const paths = args.filter((argument) => !['--all', '--slow', '--release'].includes(argument))
+  const filters = paths.length > 0 ? paths : [everyFile]
+  const onlySet = ['slow', 'release'].find((name) => args.includes(`--${name}`))
+  if (onlySet !== undefined) return { set: onlySet, checks: [], filters }
+  return { set: args.length === 0 ? 'quick' : 'all', checks: Object.keys(allChecks), filters }
 }
 
 /** Whole files run again, because a test may need the earlier tests of its file. */
@@ -110,7 +113,7 @@ async function runTests() {
   }
   if (skipped > 0) console.log(`Skipped: ${skipped} tests that do not apply, or need something that is missing here.`)
   for (const reason of new Set(output.match(/(?<=^skipped: ).*/gm))) console.log(`  ${reason}`)
-  if (set === 'quick') console.log('npm run test:all also runs the slow tests.')
+  if (set === 'quick') console.log('npm run test:slow runs the other tests of CI.')
   console.log(`${relative(root, log)} has the whole output, and ${relative(root, timesFile(set))} the time of each file.`)
 }
 

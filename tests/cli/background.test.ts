@@ -1,4 +1,4 @@
-/** `--detach`, `tutti runs --follow` and `--stop` on one machine. tests/ssh/slurm.test.ts has other hosts and `nohup`. */
+/** `--detach`, `tutti runs --follow` and `--stop` on one machine. tests/ssh/slurm.slow.test.ts has other hosts and `nohup`. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'

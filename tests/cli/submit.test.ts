@@ -1,4 +1,4 @@
-/** The checks and the script of `tutti submit`. tests/ssh/slurm.test.ts submits jobs to a real Slurm. */
+/** The checks and the script of `tutti submit`. tests/ssh/slurm.slow.test.ts submits jobs to a real Slurm. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

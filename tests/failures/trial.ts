@@ -76,7 +76,7 @@ export function drawTrial(seed: number, fabrics: readonly string[]): Trial {
       '0.2',
       '--timeout-ms',
       '15000',
-      // recovery.test.ts covers these failures with restarts.
+      // recovery.slow.test.ts covers these failures with restarts.
       ...(failure.startsWith('a killed') ? ['--restarts', '0'] : []),
     ],
     moment: uniform() * 1.1,

@@ -1,4 +1,4 @@
-// Tasks for task-workers.test.ts.
+// Tasks for task-workers.slow.test.ts.
 import { readFileSync, rmSync } from 'node:fs'
 
 const task = (name, start) => ({ module: import.meta.url, name, start })

@@ -17,7 +17,7 @@ export interface GeneratorParameters {
 /** The parameters that a user may set, with their ranges. */
 export type GeneratorLimits = { readonly [K in 'dims' | 'classes' | 'noise' | 'values']?: { readonly min: number; readonly max: number } }
 
-/** A published synthetic problem. generators.test.ts checks the same contract for every generator. */
+/** A published synthetic problem. generators.slow.test.ts checks the same contract for every generator. */
 export interface Generator {
   readonly id: string
   readonly title: string

@@ -170,7 +170,7 @@ describe('tutti run', () => {
   })
 
   it('rejects a folder below a file', async () => {
-    const out = fileURLToPath(new URL('./run.test.ts/run', import.meta.url))
+    const out = fileURLToPath(new URL('./run.slow.test.ts/run', import.meta.url))
     const { exitCode, stderr } = await tutti('run', ...small, '--out', out)
     expect(exitCode).toBe(2)
     expectOneLine(stderr, 'cannot write to')

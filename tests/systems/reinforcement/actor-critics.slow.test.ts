@@ -1,4 +1,4 @@
-/** The traffic, the policy lag and the images of `rl-impala` and `rl-a3c`. tests/systems/reinforcement/reinforcement.test.ts has their defining steps. */
+/** The traffic, the policy lag and the images of `rl-impala` and `rl-a3c`. tests/systems/reinforcement/reinforcement.slow.test.ts has their defining steps. */
 import { expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, train } from '../../../dist/index.js'
 import { slow } from '../../slow.ts'

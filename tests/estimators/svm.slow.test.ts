@@ -14,7 +14,7 @@ conform('svm', {
     options,
     target: 'classes',
     refuses: 'km-lloyd',
-    alike: { ...whenItStops, probability: 'see ensembles.test.ts' },
+    alike: { ...whenItStops, probability: 'see ensembles.slow.test.ts' },
   },
   SVR: { make: (given) => new SVR({ ...exact, ...given }) as never, options, target: 'values', refuses: 'km-lloyd', alike: whenItStops },
 })

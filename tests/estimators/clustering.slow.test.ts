@@ -33,7 +33,7 @@ conform('clustering', {
     target: null,
     method: 'predictProba',
     refuses: 'km-lloyd',
-    alike: { nInit: 'scikit-learn draws other starts; see clustering-attributes.test.ts', initParams: 'as nInit' },
+    alike: { nInit: 'scikit-learn draws other starts; see clustering-attributes.slow.test.ts', initParams: 'as nInit' },
   },
   DBSCAN: {
     make: (options) => new DBSCAN(options) as never,

@@ -1,4 +1,4 @@
-/** However a stream is interrupted, each row gets exactly one prediction: the same as without the interruption. queue.test.ts covers queues. */
+/** However a stream is interrupted, each row gets exactly one prediction: the same as without the interruption. queue.slow.test.ts covers queues. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { inflateSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
 import { brokenLinks } from '../../scripts/site/broken-links.mjs'
-import { pagesBelow, root } from './pages.ts'
+import { pagesBelow, root } from '../docs/pages.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
