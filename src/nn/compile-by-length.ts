@@ -4,7 +4,6 @@
  */
 import { upTo } from '../base/up-to.ts'
 import { roundedLength, textLength } from '../data/text-length.ts'
-import { cached } from './cached.ts'
 import type { Graph } from './graph/graph.ts'
 import { arrayConstructor, type NumericArray } from '../base/memory/dtype.ts'
 import { compile, type CompileOptions } from './runtime/compile.ts'
@@ -64,7 +63,7 @@ function roundedForDevice(length: number, steps: number): number {
 function bindShorter(executable: Executable, buffers: Buffers, rows: number, cuts: Map<string, NumericArray>): Bound {
   const isShorter = ({ name, length }: TensorInfo): boolean => length < buffers[name]!.length
   const inputs = executable.inputs.filter(isShorter).map(({ name, dtype, length }) => {
-    const cut = cached(cuts, name, () => new (arrayConstructor(dtype))(buffers[name]!.length))
+    const cut = cuts.getOrInsertComputed(name, () => new (arrayConstructor(dtype))(buffers[name]!.length))
     return [name, cut.subarray(0, length)] as const
   })
   const outputs = executable.outputs.filter(isShorter).map(({ name, length }) => [name, buffers[name]!.subarray(0, length)] as const)

@@ -8,7 +8,6 @@ import { compile, type CompileOptions } from '../../nn/runtime/compile.ts'
 import { maskInputs } from '../../nn/runtime/device/hlo/dropout.ts'
 import { Mirror } from '../../nn/runtime/device/mirror.ts'
 import { openDevice } from '../../nn/runtime/device/open-device.ts'
-import { cached } from '../../nn/cached.ts'
 import { type MaskBuffer, maskStream } from '../buffers/masks.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import { UpdateArrays, type UpdatedFlats } from './update-arrays.ts'
@@ -84,6 +83,6 @@ export class WorkerDevice {
   }
 
   #keyOf(frame: number): I32 {
-    return cached(this.#keys, frame, () => new Int32Array(2))
+    return this.#keys.getOrInsertComputed(frame, () => new Int32Array(2))
   }
 }

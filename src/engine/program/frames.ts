@@ -2,7 +2,6 @@
  * A frame holds the buffers of one batch in flight. A rank has as many frames as its Program looks back, and `batch` reuses the oldest one.
  */
 import { blockRange } from '../../fabric/communicator.ts'
-import { cached } from '../../nn/cached.ts'
 import {
   bindShape,
   edgePrefix,
@@ -70,7 +69,7 @@ export function runsOf(program: Program, rank: number, rows: number): ReadonlyMa
     if (instruction.do !== 'run') continue
     const { piece, weights, adds, part = 0, of = 1 } = instruction
     const key = `${piece} ${weights} ${adds === true} ${part}/${of}`
-    const run = cached(known, key, () => {
+    const run = known.getOrInsertComputed(key, () => {
       const whole = program.pieces?.[piece] as Graph
       const { start, end } = blockRange(rows, of, part)
       const { graph, uses } = pieceOf(whole, end - start, adds === true, program.sparseTables)

@@ -2,7 +2,6 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFile } from '../../base/files/replace-file.ts'
-import { cached } from '../../nn/cached.ts'
 import type { MetricRow, RunConfig, RunSummary } from './record.ts'
 
 const allFilesIn = (dir: string): string[] => readdirSync(dir).filter((name) => /^events\.out\.tfevents\.\d+\.tutti$/.test(name))
@@ -84,7 +83,7 @@ export class EventFile {
 
   /** The next call with this tag overwrites the result. */
   #scalar(tag: string, value: number): Buffer {
-    const bytes = cached(this.#scalars, tag, () => field(1, Buffer.from([...field(1, Buffer.from(tag)), 0x15, 0, 0, 0, 0])))
+    const bytes = this.#scalars.getOrInsertComputed(tag, () => field(1, Buffer.from([...field(1, Buffer.from(tag)), 0x15, 0, 0, 0, 0])))
     bytes.writeFloatLE(value, bytes.length - 4)
     return bytes
   }

@@ -22,7 +22,6 @@ import type { PartitionSpec } from '../job/job.ts'
 import { driverFor, layOutNetwork, Network, type NetworkMemory } from './network.ts'
 import { type Judged, type RoleShape, type Site, type Task, waitFor } from './role.ts'
 import type { DeviceUpdate, WorkerDevice } from '../device/worker-device.ts'
-import { cached } from '../../nn/cached.ts'
 import { fillMasks, type MaskBuffer, maskBuffers } from '../buffers/masks.ts'
 
 /** The model, and how it is trained and evaluated. */
@@ -186,7 +185,7 @@ export class LocalTraining {
     const { gradClipNorm, gradClipValue } = this.#learning
     const spec = { optimizer, gradClipNorm, gradClipValue, mu: proximal?.mu }
     const arrays = { ...this.#memory, anchor: proximal?.anchor }
-    return cached(this.#updates, JSON.stringify(spec), () => device.compileUpdate(this.#memory.layout, arrays, spec))
+    return this.#updates.getOrInsertComputed(JSON.stringify(spec), () => device.compileUpdate(this.#memory.layout, arrays, spec))
   }
 
   /** Computes the loss and the gradient of at most one batch of rows, both divided by `units`. The gradient is in `network.memory`. */

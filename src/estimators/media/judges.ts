@@ -10,7 +10,6 @@ import type { Mask, MediaTarget } from '../../data/media/targets/target-kind.ts'
 import { spokenText } from '../../data/media/targets/transcript.ts'
 import { averagePrecisions, type BoxMatches, matchBoxes } from '../../data/metrics/box-precision.ts'
 import { type TextErrors, textErrors } from '../../data/metrics/word-errors.ts'
-import { cached } from '../../nn/cached.ts'
 import type { Prediction } from '../../nn/inference/prediction.ts'
 
 export interface Judged<Tally = unknown> {
@@ -57,7 +56,7 @@ const classes: Judge<ClassPair> = {
   }),
   sum(pairs) {
     const hits = new Map<string, number[]>()
-    for (const [truth, predicted] of pairs) cached(hits, truth, () => []).push(Number(truth === predicted))
+    for (const [truth, predicted] of pairs) hits.getOrInsertComputed(truth, () => []).push(Number(truth === predicted))
     const own = Array.from(hits, ([name, list]) => ({ name, count: list.length, score: meanOf(list) }))
     const scores = [
       higher('accuracy', meanOf([...hits.values()].flat()), 'the share of right predictions'),

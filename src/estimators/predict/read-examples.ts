@@ -15,7 +15,6 @@ import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
 import { firstNamed } from '../../data/text-column.ts'
 import { conversationIn, isChatCell, promptText, unreadableMessages } from '../../data/conversation.ts'
-import { cached } from '../../nn/cached.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import type { TextJSON } from '../../nn/onnx/metadata.ts'
 import { chooseColumns } from '../../nn/pretrained/chat/choose-columns.ts'
@@ -112,7 +111,7 @@ function hasAnswer(record: Fields, { column, answerColumn }: ExampleColumns, row
 
 function asCategories(name: string, featureNames: readonly string[], rows: readonly (readonly string[])[]): Dataset {
   const codes = featureNames.map(() => new Map<string, number>())
-  const values = Float32Array.from(rows.flatMap((row) => row.map((text, at) => cached(codes[at], text, () => codes[at].size))))
+  const values = Float32Array.from(rows.flatMap((row) => row.map((text, at) => codes[at].getOrInsertComputed(text, () => codes[at].size))))
   const features = { dtype: 'float32', shape: [rows.length, featureNames.length], values } as const
   return makeDataset({ name, features, featureNames, categories: codes.map((known) => [...known.keys()]) })
 }

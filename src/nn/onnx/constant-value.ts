@@ -1,4 +1,3 @@
-import { cached } from '../cached.ts'
 import type { Value } from '../graph/builder.ts'
 import { elementCount, isBatchDim, parameterPrefix } from '../graph/graph.ts'
 import type { ReferenceTensor } from '../graph/ops/rule.ts'
@@ -12,7 +11,7 @@ export function constantValue({ builder, values, masks }: Network, value: Value)
   if (value.shape.some(isBatchDim)) return computed(value)
   const results = new Map<string, ReferenceTensor>()
   const evaluate = (id: string): ReferenceTensor =>
-    cached(results, id, () => {
+    results.getOrInsertComputed(id, () => {
       const [node, shape] = [builder.node(id), builder.value(id).shape.map(Number)]
       limited(elementCount(shape))
       if (node === undefined) return { shape, data: Float64Array.from(values[id.slice(parameterPrefix.length)]!) }

@@ -1,5 +1,4 @@
 import { DataError } from '../../base/errors.ts'
-import { cached } from '../cached.ts'
 import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { elementCount, parameterPrefix, sameShape } from '../graph/graph.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
@@ -208,7 +207,7 @@ export class Network {
   materialise(operand: Operand, layer: string): Value {
     if (operand.kind === 'computed') return operand.value
     if (operand.weight !== undefined) return this.parameter(operand, 'value', layer)
-    return cached(this.#constants, operand, () => this.#constant(operand, layer))
+    return this.#constants.getOrInsertComputed(operand, () => this.#constant(operand, layer))
   }
 
   #constant({ dtype, shape, data }: Static, layer: string): Value {

@@ -2,7 +2,6 @@
  * Indices that count the rows of a batch, as in `mask[arange(batch), columns]`. They are not constants, because the batch size is unknown.
  * So they are folded for two batch sizes. If every row then selects the same elements of its own, the selection becomes slices.
  */
-import { cached } from '../cached.ts'
 import type { Value } from '../graph/builder.ts'
 import { bindShape, elementCount, isBatchDim, perSample, sameShape, type Shape, timesBatch } from '../graph/graph.ts'
 import { broadcastShapes } from '../graph/ops/broadcast.ts'
@@ -65,7 +64,7 @@ export class RowIndices {
     const results = new Map<number, Static>()
     const result: ForBatch = (rows) => {
       const operands = (): (Static | undefined)[] => given.map((each) => each?.(rows))
-      return cached(results, rows, () => folds[op]!(operands(), attributes, 1) as Static)
+      return results.getOrInsertComputed(rows, () => folds[op]!(operands(), attributes, 1) as Static)
     }
     if (op === 'Shape') network.set(output, shapeSlice(shapeOf(given[0]!), attributes))
     else this.#known.set(output, result)

@@ -1,6 +1,5 @@
 import { rng as rngOf } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
-import { cached } from '../cached.ts'
 import type { MachineType } from './machine-types.ts'
 import { type Planner, sharesOf } from './plan.ts'
 import { type Provision, provision, stageSeconds, stagesOf } from './provision.ts'
@@ -44,7 +43,7 @@ export const hps: Planner = (layers, machines) => {
 
   const known = new Map<string, Plan>()
   const planOf = (choices: readonly number[]): Plan =>
-    cached(known, choices.join(), () => {
+    known.getOrInsertComputed(choices.join(), () => {
       const found = provision(layers, machines, stagesOf(choices.map((type) => types[type])), most)
       return { choices, found, cost: found?.dollars ?? refused * rowsOnlyCost }
     })

@@ -3,7 +3,6 @@
  * @see Sennrich, Haddow, Birch, Neural machine translation of rare words with subword units, ACL 2016
  */
 import { upTo } from '../../base/up-to.ts'
-import { cached } from '../cached.ts'
 
 /** These tokens have the ids `padId`, `beginId` and `endId`. */
 const specialTokens = ['<pad>', '<begin>', '<end>']
@@ -60,7 +59,7 @@ function countWords(texts: readonly string[]): Word[] {
   const words = new Map<string, Word>()
   for (let row = 0; row < texts.length; row += stride)
     for (const word of ` ${texts[row]!.normalize()}`.match(pattern)!)
-      cached(words, word, () => ({ tokens: [...Buffer.from(word)], count: 0 })).count++
+      words.getOrInsertComputed(word, () => ({ tokens: [...Buffer.from(word)], count: 0 })).count++
   return [...words.values()]
 }
 
@@ -78,7 +77,7 @@ function* frequentPairs(words: readonly Word[], size: number): Generator<Pair['t
   function count(word: Word, sign: number): void {
     for (let at = 1; at < word.tokens.length; at++) {
       const tokens = [word.tokens[at - 1]!, word.tokens[at]!] as const
-      const pair = cached(known, tokens[0] * pairBase + tokens[1], () => ({ tokens, count: 0, words: new Set<Word>() }))
+      const pair = known.getOrInsertComputed(tokens[0] * pairBase + tokens[1], () => ({ tokens, count: 0, words: new Set<Word>() }))
       if (pair.words.size === 0) candidates.push(pair)
       pair.count += sign * word.count
       pair.words.add(word)

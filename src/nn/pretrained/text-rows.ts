@@ -2,7 +2,6 @@
 import { type Dataset, isDataset, type RowOrder } from '../../data/dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
-import { cached } from '../cached.ts'
 import type { TextJSON } from '../onnx/metadata.ts'
 import { kinds, shown } from '../../base/option-checks.ts'
 import { respelled } from '../../data/preprocessing/column-places.ts'
@@ -112,7 +111,7 @@ export function tokensOf(texts: readonly string[], text: TextJSON, maxTokens: nu
   const tokenizer = tokenizerOf(text)
   if (text.secondColumn !== undefined) return texts.map((pair) => tokenizer.encodePair(JSON.parse(pair), maxTokens, text.keepsEnd))
   const known = new Map<string, readonly number[]>()
-  return texts.map((each) => cached(known, each, () => tokenizer.encode((text.prompt ?? '') + each, maxTokens, text.keepsEnd)))
+  return texts.map((each) => known.getOrInsertComputed(each, () => tokenizer.encode((text.prompt ?? '') + each, maxTokens, text.keepsEnd)))
 }
 
 /** Lays out lists of tokens as rows of one width. */

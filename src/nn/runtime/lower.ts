@@ -1,5 +1,4 @@
 import { ConfigError } from '../../base/errors.ts'
-import { cached } from '../cached.ts'
 import { type Graph, isBatchDim, perSample, type Shape, type TensorType, valueTypes } from '../graph/graph.ts'
 import type { OpAttributes, OpName } from '../graph/ops/attributes.ts'
 import type { LowerContext } from '../graph/ops/rule.ts'
@@ -98,7 +97,7 @@ class Lowering {
       integers: this.#integers,
       reshape: this.#reshape,
       sumOver: (name, ...dims) => onnx.emit('ReduceSum', [name, this.#integers(dims)], { keepdims: 0 }),
-      shared: <T>(key: string, make: () => T) => cached(this.#shared, key, make) as T,
+      shared: <T>(key: string, make: () => T) => this.#shared.getOrInsertComputed(key, make) as T,
     }
     const name = lowerings?.[node.op]?.(context as never) ?? ruleOf(node.op).lower(context as LowerContext<typeof node.attrs>)
     this.#names.set(node.id, new Map([[layout, name]]))
@@ -119,8 +118,12 @@ class Lowering {
     const [[from, name]] = names as unknown as [[Layout | undefined, string]]
     const shape = this.#typeOf(id).shape.map(Number)
     const transposed = (x: string): string => this.onnx.emit('Transpose', [x], { perm: [1, 0] })
-    const plain = cached(names, undefined, () => (from === 'transposed' ? transposed(name) : this.#fromTiles(name, shape, from as number)))
-    return cached(names, layout, () => (layout === 'transposed' ? transposed(plain) : this.#toTiles(plain, shape, layout as number)))
+    const plain = names.getOrInsertComputed(undefined, () =>
+      from === 'transposed' ? transposed(name) : this.#fromTiles(name, shape, from as number),
+    )
+    return names.getOrInsertComputed(layout, () =>
+      layout === 'transposed' ? transposed(plain) : this.#toTiles(plain, shape, layout as number),
+    )
   }
 
   #toTiles(name: string, shape: readonly number[], side: number): string {
@@ -153,7 +156,7 @@ class Lowering {
     const [extents, rows] = [this.#integers, this.#rows]
     if (!shape.some(isBatchDim)) return extents(shape.map(Number))
     if (rows === undefined) throw new ConfigError('lower: no input has a batch dimension — expected at least one')
-    const batch = cached(this.#shared, 'batch extent', () => {
+    const batch = this.#shared.getOrInsertComputed('batch extent', () => {
       const extent = this.onnx.emit('Gather', [this.onnx.emit('Shape', [rows.name]), extents([rows.dim])], { axis: 0 })
       return rows.perSample === 1 ? extent : this.onnx.emit('Div', [extent, extents([rows.perSample])])
     }) as string

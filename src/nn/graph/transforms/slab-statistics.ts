@@ -1,4 +1,3 @@
-import { cached } from '../../cached.ts'
 import { GraphBuilder, type Value } from '../builder.ts'
 import type { Graph, Node, NodeOf } from '../graph.ts'
 import type { OpName } from '../ops/attributes.ts'
@@ -21,7 +20,7 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
   /** The statistics of each normalised value. They are cached, so that they are gathered only once. */
   const statistics = new Map<string, Value>()
   const statisticsOf = (id: string, layer: string | undefined): Value =>
-    cached(statistics, id, () => addStatistics(builder, made.get(id) as Value, ranks, layer))
+    statistics.getOrInsertComputed(id, () => addStatistics(builder, made.get(id) as Value, ranks, layer))
   const rules: { readonly [O in OpName]?: (node: NodeOf<O>, inputs: readonly Value[]) => Value } = {
     batchStatistics: ({ inputs: [x], layer }) => statisticsOf(x, layer),
     batchNormTrain: ({ inputs: [x], attrs, layer }, inputs) => {

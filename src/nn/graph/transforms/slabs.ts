@@ -10,7 +10,6 @@
  * @see Oyama et al., The case for strong scaling in deep learning: training large 3D CNNs with hybrid parallelism, IEEE TPDS 2021, section
  * 3
  */
-import { cached } from '../../cached.ts'
 import { GraphBuilder, type Value } from '../builder.ts'
 import { edgePrefix, type Graph, maskPrefix, type Node, type Shape, type TensorType, valueTypes } from '../graph.ts'
 import { joinParts } from './join-parts.ts'
@@ -59,12 +58,12 @@ export function onSlabs(whole: Graph, image: string, ranks: number): SlabGraph {
   const joined = new Map<string, Value>()
   const wholeOf = (id: string): Value => {
     const [value, dim] = [made.get(id) as Value, cut.get(id)]
-    return dim === undefined ? value : cached(joined, id, () => joinParts(builder, value, dim, ranks, shapeOf(id)))
+    return dim === undefined ? value : joined.getOrInsertComputed(id, () => joinParts(builder, value, dim, ranks, shapeOf(id)))
   }
   /** Caches values with their halos, so that layers with the same halo share one exchange. */
   const extended = new Map<string, Value>()
   const withHalo = (id: string, halo: Halo): Value =>
-    cached(extended, `${id} ${Object.values(halo).join(' ')}`, () => addHalo(builder, made.get(id) as Value, halo))
+    extended.getOrInsertComputed(`${id} ${Object.values(halo).join(' ')}`, () => addHalo(builder, made.get(id) as Value, halo))
 
   for (const node of whole.nodes) {
     const add = (inputs: readonly Value[], attrs: object = node.attrs): void => {

@@ -7,7 +7,6 @@ import { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { type Matrix, PackedMatrices } from '../../../base/kernels/packed-matrices.ts'
 import type { F32, I32 } from '../../../base/memory/dtype.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
-import { cached } from '../../cached.ts'
 import { elementsPerSample, type Node, outputNamed, parameterPrefix } from '../../graph/graph.ts'
 import { rotate, rotationTable } from '../../graph/ops/rotary.ts'
 import type { Weighted } from '../../replace-head.ts'
@@ -66,9 +65,11 @@ export class PackedStep implements Disposable {
       const node = this.#nodes.get(id)
       if (node === undefined) return values[id.slice(parameterPrefix.length)] as F32
       if (views.includes(node.op)) return rowsOf(node.inputs[0]!)
-      return cached(bound, id, () => {
+      return bound.getOrInsertComputed(id, () => {
         const width = elementsPerSample(node.shape) / stepsOf(model)
-        const result = cached(this.#buffers, id, () => new Float32Array(this.#arrays.tokens.length * width)).subarray(0, count * width)
+        const result = this.#buffers
+          .getOrInsertComputed(id, () => new Float32Array(this.#arrays.tokens.length * width))
+          .subarray(0, count * width)
         calls.push(isAttention(node) ? this.#attention(node, rowsOf, result, count) : this.#layer(node, rowsOf, result, count))
         return result
       })
@@ -105,7 +106,7 @@ export class PackedStep implements Disposable {
       }
       case 'rotary': {
         const { frequencies } = node.attrs
-        const table = cached(this.#rotations, frequencies.join(), () => rotationTable(caches[0]!.shape[1], frequencies))
+        const table = this.#rotations.getOrInsertComputed(frequencies.join(), () => rotationTable(caches[0]!.shape[1], frequencies))
         return () => {
           for (let slot = 0; slot < count; slot++) rotate(row(x, slot), row(table, positions[slot]!, last), last / 2, row(result, slot))
         }
@@ -133,7 +134,7 @@ export class PackedStep implements Disposable {
     const positions: OrtTensor = { shape: [count], type: 'int32', data: this.#arrays.positions }
     const inputs = new Map([...operands.map(rowsOf).map(sequence), ...past, positions].map((tensor, at) => [`in${at}`, tensor]))
     const outputs = new Map([sequence(result), ...past].map((tensor, at) => [`out${at}`, tensor]))
-    const session = cached(this.#sessions, JSON.stringify(attributes), () => {
+    const session = this.#sessions.getOrInsertComputed(JSON.stringify(attributes), () => {
       const onnx = new OnnxBuilder()
       for (const [name, { shape, type }] of inputs) onnx.input(name, ['batch', ...shape.slice(1)], type)
       for (const [name, { shape, type }] of outputs) onnx.output(name, ['batch', ...shape.slice(1)], type)

@@ -2,7 +2,6 @@ import { present } from '../../../base/present.ts'
 import { conversationIn } from '../../../data/conversation.ts'
 import { bleuScore } from '../../../data/metrics/bleu.ts'
 import type { RowNotes } from '../../../data/preprocessing/row-notes.ts'
-import { cached } from '../../cached.ts'
 import type { Example } from '../../pretrained/chat/example-tokens.ts'
 import { type Answerer, answerBlock } from '../answerer.ts'
 import type { GenerationOptions } from './generation-options.ts'
@@ -28,7 +27,7 @@ export async function scoreAnswers(
   const pairs = examples.map(withPlainAnswer)
   const references = new Map<string, string[]>()
   // BLEU takes no empty reference, which a call of a tool has.
-  for (const { prompt, answer } of pairs) cached(references, prompt, () => []).push(answer.trim() || ' ')
+  for (const { prompt, answer } of pairs) references.getOrInsertComputed(prompt, () => []).push(answer.trim() || ' ')
   const prompts = [...references.keys()]
   const answers = new Map<string, string>()
   const network = { temperature: 0, intraOpThreads, ...deviceOf(options), ...present({ signal, tokens }) }

@@ -2,7 +2,6 @@
 import { ConfigError } from '../../../base/errors.ts'
 import type { OnnxBuilder } from '../../../base/files/onnx.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
-import { cached } from '../../cached.ts'
 import { type Node, type NodeOf, valueTypes } from '../../graph/graph.ts'
 import { lowerRotation } from '../../graph/ops/rotary.ts'
 import type { Model } from '../../model.ts'
@@ -41,7 +40,7 @@ export abstract class TokenGraph<Builder extends OnnxBuilder> {
   /** @throws {ConfigError} if a layer cannot be computed token by token */
   protected lowered(id: string): string {
     const node = this.nodes.get(id)
-    return cached(this.#names, id, () => (node ? this.#lower(node) : this.weight(id, this.shapeOf(id))))
+    return this.#names.getOrInsertComputed(id, () => (node ? this.#lower(node) : this.weight(id, this.shapeOf(id))))
   }
 
   #lower(node: Node): string {
@@ -100,7 +99,7 @@ export abstract class TokenGraph<Builder extends OnnxBuilder> {
   }
 
   #rotation(frequencies: readonly number[]): (x: string) => string {
-    return cached(this.#rotations, frequencies.join(), () => {
+    return this.#rotations.getOrInsertComputed(frequencies.join(), () => {
       const positions = this.reshape(this.onnx.emit('Cast', [this.positions], { to: 1 }), -1, 1, 1)
       return lowerRotation(this.onnx, positions, frequencies)
     })

@@ -2,7 +2,6 @@
 import type { NumericArray } from '../../../base/memory/dtype.ts'
 import { note } from '../../../base/warn.ts'
 import { placeOfThisWorker, thisWorker } from '../../../data/splits/this-worker.ts'
-import { cached } from '../../cached.ts'
 import { parameterPrefix } from '../../graph/graph.ts'
 import type { Precision } from '../choice/driver-plan.ts'
 import type { CompileOptions } from '../compile.ts'
@@ -47,7 +46,7 @@ export class ModelOnDevice implements Disposable {
 
   /** A program that is not lowered from a graph. It stays loaded. */
   program(key: string, lower: () => HloProgram): DeviceProgram {
-    return cached(this.#programs, key, () => new DeviceProgram(lower(), this.mirror))
+    return this.#programs.getOrInsertComputed(key, () => new DeviceProgram(lower(), this.mirror))
   }
 
   release(): void {

@@ -4,7 +4,6 @@
  */
 import type { F32 } from '../../../base/memory/dtype.ts'
 import { closedWithRun } from '../../../base/memory/run-scope.ts'
-import { cached } from '../../cached.ts'
 import type { Device, DeviceArray, HostArray, Loaded } from './device.ts'
 import { DeviceLog } from './device-log.ts'
 import { type Moved, Transfers } from './transfers.ts'
@@ -127,7 +126,7 @@ export class Mirror {
     const state = { array: undefined, isKept: kept !== undefined, isPadded: kept?.isPadded === true, isAhead: false }
     const copy = { host, isNarrow, overlapping, ...state }
     for (const other of overlapping) other.overlapping.push(copy)
-    cached(this.#copies, host.buffer, () => []).push(copy)
+    this.#copies.getOrInsertComputed(host.buffer, () => []).push(copy)
     return copy
   }
 

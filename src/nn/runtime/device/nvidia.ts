@@ -3,7 +3,6 @@ import { BackendError, messageOf } from '../../../base/errors.ts'
 import { keepLoaded } from '../../../base/memory/keep-loaded.ts'
 import { koffi, requireKoffi } from '../../../base/memory/koffi.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
-import { cached } from '../../cached.ts'
 import { toolkitParts } from './cuda-toolkit.ts'
 import { cudaMajorOf, installPlugin, librariesBeside } from './find-plugin.ts'
 
@@ -163,7 +162,7 @@ export function nvidiaVersions(pluginFile: string): Record<string, number | stri
     cudnn: () => libraryText(cudnnVersion(pluginFile)),
   }
   const readers = { driver: () => cudaText(ask(loadDriver(), 'cuDriverGetVersion')), ...(cudaMajorOf(pluginFile) && ofPlugin) }
-  return cached(knownVersions, pluginFile, () => {
+  return knownVersions.getOrInsertComputed(pluginFile, () => {
     const versions: Record<string, string> = {}
     for (const [name, read] of Object.entries(readers)) optional(() => (versions[name] = read()))
     return versions

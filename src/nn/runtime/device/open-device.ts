@@ -1,7 +1,6 @@
 /** Chooses the device of a worker. The threads of a process share one client, because each client reserves memory on its devices. */
 import { pointerOfProcess } from '../../../base/memory/once-a-process.ts'
 import type { DevicePlace } from '../../../data/splits/this-worker.ts'
-import { cached } from '../../cached.ts'
 import { Device } from './device.ts'
 import { findPlugin } from './find-plugin.ts'
 import { countGpus, requireNvidia } from './nvidia.ts'
@@ -25,8 +24,8 @@ export function openDevice({ worker, ofProcess }: DevicePlace): Device {
 /** The devices of this process. @throws as {@link openDevice} */
 export function openDevices(workers?: readonly number[]): readonly Device[] {
   const file = findPlugin()
-  return cached(opened, file, () => {
-    const plugin = cached(plugins, file, () => new Plugin(file))
+  return opened.getOrInsertComputed(file, () => {
+    const plugin = plugins.getOrInsertComputed(file, () => new Plugin(file))
     if (plugin.isCuda) requireNvidia(file)
     const settings = plugin.isCuda ? cudaSettings(workers) : { cpu_device_count: softwareDevices }
     const client = pointerOfProcess(file, () => plugin.call('createClient', ...options(settings), 0, 0, 0, 0, 0)[6])

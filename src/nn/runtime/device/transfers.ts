@@ -1,5 +1,4 @@
 /** Moves arrays between the host and a device. Neighbours in one flat array travel as one array, because each transfer has a fixed cost. */
-import { cached } from '../../cached.ts'
 import { compileOnce } from './compile-once.ts'
 import type { Device, DeviceArray, HostArray, Loaded } from './device.ts'
 import type { DeviceLog } from './device-log.ts'
@@ -111,7 +110,7 @@ export class Transfers {
 
   #run(kind: keyof typeof programs, group: readonly Moved[], inputs: readonly DeviceArray[]): DeviceArray[] {
     const places: Places = group.map(({ host }) => [(host.byteOffset - group[0].host.byteOffset) / 4, host.length])
-    const loaded = cached(this.#loaded, `${kind} ${places.join()}`, () => {
+    const loaded = this.#loaded.getOrInsertComputed(`${kind} ${places.join()}`, () => {
       const hlo = new HloBuilder()
       return compileOnce(this.#device, hlo.text(programs[kind](hlo, places)), () => this.#log.beginCompiling()).loaded
     })

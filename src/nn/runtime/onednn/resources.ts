@@ -1,5 +1,4 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { cached } from '../../cached.ts'
 import { plainStrides } from '../../graph/graph.ts'
 import type { CpuPrecision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
@@ -81,7 +80,7 @@ export class Resources implements Disposable {
 
   /** The layout that convolutions prefer for an output image. It is the same for all executables of a process. */
   imageOrder(shape: readonly number[]): Descriptor {
-    return cached(this.#orders, shape.join(' '), () => {
+    return this.#orders.getOrInsertComputed(shape.join(' '), () => {
       const [, channels] = shape as [number, number]
       const along = (extent: number): number[] => shape.slice(2).map(() => extent)
       const layouts = { src: this.any(shape), weights: this.any([channels, channels, ...along(1)]), bias: null, dst: this.any(shape) }
@@ -132,7 +131,7 @@ export class Resources implements Disposable {
 
   #described(shape: readonly number[], strides: readonly number[] | undefined, type: CpuPrecision): Descriptor {
     const key = `${type} ${shape.join(' ')} by ${strides?.join(' ')}`
-    return cached(this.#descriptors, key, () => this.#owned(this.library.binding.describe(shape, strides, type)))
+    return this.#descriptors.getOrInsertComputed(key, () => this.#owned(this.library.binding.describe(shape, strides, type)))
   }
 
   #owned({ pointer, free }: ReturnType<Binding['describe']>): Descriptor {
@@ -156,7 +155,7 @@ export class Resources implements Disposable {
   }
 
   #attributesOf({ factor = 1, adds = false, activation }: Afterwards): Pointer {
-    return cached(this.#attributes, `${factor} ${adds} ${activation}`, () => this.#newAttributes(factor, adds, activation))
+    return this.#attributes.getOrInsertComputed(`${factor} ${adds} ${activation}`, () => this.#newAttributes(factor, adds, activation))
   }
 
   /** tutti provides the scratchpad memory, so that all primitives of an executable can share it. */

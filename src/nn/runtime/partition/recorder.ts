@@ -1,6 +1,5 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
-import { cached } from '../../cached.ts'
 import { elementCount, type Graph, type GraphOutput, type TensorType, valueTypes } from '../../graph/graph.ts'
 import { bytesPerElement, type NumericArray } from '../../../base/memory/dtype.ts'
 import type { CpuPrecision } from '../choice/driver-plan.ts'
@@ -186,7 +185,7 @@ export class Recorder {
 
   /** A slot with `length` float32 ones, which is filled once per run. */
   ones(length: number): Slot {
-    return cached(this.#ones, length, () => this.filled(length, 1))
+    return this.#ones.getOrInsertComputed(length, () => this.filled(length, 1))
   }
 
   /** A new slot with `length` copies of a float32 value. */

@@ -2,7 +2,6 @@
  * Building blocks for recurrent layers on oneDNN. A block holds the `batch · hidden` values of one gate or state at one step. oneDNN's own
  * RNN primitives are not used, because they hide the gates and cells, which other segments of a cut graph need.
  */
-import { cached } from '../../../cached.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
 import type { Activation } from '../operations.ts'
@@ -63,7 +62,7 @@ export class Blocks {
   /** to = left ∘ right, or to += left ∘ right */
   combine(operator: 'add' | 'sub' | 'mul', [left, right]: readonly [Slot, Slot], to: Slot, adds = false): void {
     const data = this.#line(to)
-    const primitive = cached(this.#primitives, `${operator} ${adds} ${to.bytes}`, () =>
+    const primitive = this.#primitives.getOrInsertComputed(`${operator} ${adds} ${to.bytes}`, () =>
       this.#resources.primitive({ kind: 'binary', operator, data, right: data }, { adds }, this.#threadsFor(to)),
     )
     const operand = (slot: Slot) => ({ slot, descriptor: data })
@@ -81,7 +80,7 @@ export class Blocks {
   activationGradient(activation: 'sigmoid' | 'tanh', value: Slot, upstream: Slot, to: Slot): void {
     const data = this.#line(to)
     const hint = this.#activation(activation, to, 0, 0).operation
-    const primitive = cached(this.#primitives, `${activation} gradient ${to.bytes}`, () =>
+    const primitive = this.#primitives.getOrInsertComputed(`${activation} gradient ${to.bytes}`, () =>
       this.#resources.primitive({ kind: 'eltwise-gradient', activation, alpha: 0, data, hint }, {}, this.#threadsFor(to)),
     )
     const operand = (slot: Slot) => ({ slot, descriptor: data })
@@ -98,7 +97,7 @@ export class Blocks {
   arrange(extents: readonly [steps: number, gates: number], from: Slot, apart: Distances, to: Slot, toApart: Distances): void {
     const shape = [...extents, this.#batch, this.#hidden]
     const [source, target] = [apart, toApart].map((distances) => this.#resources.strided(shape, [...distances, 1])) as [bigint, bigint]
-    const primitive = cached(this.#primitives, `${extents.join(' ')} from ${apart.join(' ')} to ${toApart.join(' ')}`, () =>
+    const primitive = this.#primitives.getOrInsertComputed(`${extents.join(' ')} from ${apart.join(' ')} to ${toApart.join(' ')}`, () =>
       this.#resources.reorder(source, target, this.#threadsFor(to)),
     )
     this.#record.run(primitive, { src: { slot: from, descriptor: source }, dst: { slot: to, descriptor: target } })
@@ -189,7 +188,7 @@ export class Blocks {
   }
 
   #activation(activation: Activation, to: Slot, alpha: number, beta: number): Primitive {
-    return cached(this.#primitives, `${activation} ${alpha} ${beta} ${to.bytes}`, () =>
+    return this.#primitives.getOrInsertComputed(`${activation} ${alpha} ${beta} ${to.bytes}`, () =>
       this.#resources.primitive({ kind: 'eltwise', activation, alpha, beta, data: this.#line(to) }, {}, this.#threadsFor(to)),
     )
   }

@@ -1,5 +1,4 @@
 /** Pooling and its gradients. */
-import { cached } from '../../../cached.ts'
 import type { PoolAttributes } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Descriptor } from '../operations.ts'
@@ -74,7 +73,7 @@ export const maxPoolGradient: DnnRule<'maxPoolGradient'> = {
   emit(context) {
     const { node, record, resources, pools } = context
     const [image, upstream] = inputsOf(node)
-    const pool = cached(pools, keyOf('maximum', image, node.attrs), () =>
+    const pool = pools.getOrInsertComputed(keyOf('maximum', image, node.attrs), () =>
       runForward(record, forward(resources, 'maximum', record.orderOf(image), record.shapeOf(upstream), node.attrs, true), image),
     )
     emitGradient(context, 'maximum', upstream, pool)

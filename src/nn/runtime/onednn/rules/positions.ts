@@ -1,5 +1,4 @@
 /** The operators that depend on the position of a token: rotary positions and the causal mask. */
-import { cached } from '../../../cached.ts'
 import { elementCount } from '../../../graph/graph.ts'
 import { fillMask } from '../../../graph/ops/causal-mask.ts'
 import { rotationTable } from '../../../graph/ops/rotary.ts'
@@ -14,7 +13,7 @@ export const rotary: DnnRule<'rotary'> = {
     const { frequencies } = node.attrs
     const [rows, width] = rowsOf(record.shapeOf(node.id))
     const steps = Number(node.shape.at(-2))
-    const [cosines, sines] = cached(rotations, `${steps} ${frequencies.join()}`, () => emitFactors(record, steps, frequencies))
+    const [cosines, sines] = rotations.getOrInsertComputed(`${steps} ${frequencies.join()}`, () => emitFactors(record, steps, frequencies))
     const byHead = [rows / steps, steps * width]
     const [x, result] = [record.readPlain(inputsOf(node)[0], byHead), record.writePlain(node.id, byHead)]
     const swapped = record.temporary(x.descriptor)
