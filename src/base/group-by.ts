@@ -1,11 +1,7 @@
-/** Groups items with equal keys. The groups are in the order of their first items. */
+/**
+ * The groups of `Map.groupBy`, in the order of their first items. Its own type allows an empty group, so about 50 callers that read
+ * the first item would need an unchecked `!`.
+ */
 export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): [T, ...T[]][] {
-  const groups = new Map<unknown, [T, ...T[]]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    const group = groups.get(key)
-    if (group) group.push(item)
-    else groups.set(key, [item])
-  }
-  return [...groups.values()]
+  return [...Map.groupBy(items, keyOf).values()] as [T, ...T[]][]
 }

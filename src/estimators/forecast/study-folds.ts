@@ -1,5 +1,4 @@
 /** Spreads the work on single series over the workers. The results do not depend on their number. */
-import { groupBy } from '../../base/group-by.ts'
 import { availableCores } from '../../base/memory/machine.ts'
 import { sumOf } from '../../base/sums.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
@@ -19,7 +18,7 @@ import { fabricOf, choosesOnHosts } from '../../fabric/host-choice.ts'
 /** Computes the outlooks of all windows. @returns for each fold, the adjusted series up to its cutoff */
 export async function studyFolds(all: readonly Series[], folds: readonly Fold[], frame: Frame, options: ContestOptions): Promise<Past[][]> {
   const parts = folds.flatMap(({ cutoff, windows }) => {
-    const bySeries = new Map(groupBy(windows, ({ series }) => series).map((own) => [own[0].series, own]))
+    const bySeries = Map.groupBy(windows, ({ series }) => series)
     return all.map((series) => ({ series, cutoff, windows: bySeries.get(series) ?? [] }))
   })
   const tasks = parts.map(({ series, cutoff, windows }) => ({ series, cutoff, origins: windows.map(({ origin }) => origin) }))
