@@ -3,7 +3,7 @@ import { copyFileSync, globSync, mkdtempSync, readdirSync, statSync, writeFileSy
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { cpuPlugin, cudaPlugin, lacksPlugins } from './plugins.ts'
-import { nn, readRun, type TrainSpec } from '../../dist/index.js'
+import { data, nn, readRun, type TrainSpec } from '../../dist/index.js'
 import { seeded } from '../../benchmarks/gpu/files/random.ts'
 import * as layers from '../../src/nn/index.ts'
 import { requireDevice } from '../../src/run/prepare/device.ts'
@@ -108,6 +108,17 @@ describe.skipIf(lacksPlugins())('on the device', () => {
       until: { steps: 1 },
     })
     expect(summary.device!.gradientError).toBeGreaterThan(0.1)
+  })
+
+  it.each([1, 2, 3])('bright images pass in bfloat16 with the seed %i, although a bias has no gradient but rounding', async (seed) => {
+    useNewCache()
+    const random = seeded(seed)
+    const features = Uint8Array.from({ length: 128 * 256 }, () => 215 + 30 * random())
+    const target = Int32Array.from({ length: 128 }, (_, row) => row % 2)
+    const images = data.fromArrays({ features, shape: [128, 1, 16, 16], target, normalize: { scale: 1 / 255, shift: 0 } })
+    const model = nn.model('bright', { x: [1, 16, 16] }, ({ x }) => nn.dense(nn.flatten(nn.relu(nn.batchNorm(nn.conv2d(x, 8, 3)))), 2))
+    const { summary } = await run({ ...onDevice, model, data: images, seed, globalBatchSize: 32, until: { steps: 2 } })
+    expect(summary.steps).toBe(2)
   })
 
   it('a slightly wrong gradient stops that network, with the name of the operator', async () => {

@@ -26,7 +26,7 @@ function images() {
 }
 
 describe.skipIf(lacksPlugins())('in one step on the device', () => {
-  it.each([optim.adagrad({ learningRate: 0.1 }), optim.sgd({ learningRate: 0.5 }), optim.adam()])(
+  it.each([optim.adagrad({ learningRate: 0.1 }), optim.adagrad({ epsilon: 0 }), optim.sgd({ learningRate: 0.5 }), optim.adam()])(
     'repeated ids update their embeddings as on the CPU with $kind',
     async (optimizer) => {
       await expectLikeCpu({ ...clicks(), optimizer, gradClipNorm: 0.5 })
@@ -34,8 +34,13 @@ describe.skipIf(lacksPlugins())('in one step on the device', () => {
   )
 
   it('an id out of range is an error, although the host does not wait for its step', async () => {
-    const ids = new Int32Array(96 * 4).with(200, 5000)
-    await expect(run({ ...clicks(ids), ...onDevice, validation: 0.02 })).rejects.toMatchObject({ message: /5000/, name: 'DataError' })
+    // The host checks only the ids that go straight into a table.
+    const model = nn.model('parts', { x: { shape: [4], dtype: 'int32' } }, ({ x }) => {
+      const first = x.builder.add('slice', [x], { dim: 1, start: 0, end: 2 })
+      return nn.reshape(nn.dense(nn.flatten(nn.embedding(first, 50, 4)), 1), [])
+    })
+    const spec = { ...clicks(new Int32Array(96 * 4).with(200, 50)), model, validation: 0.02, globalBatchSize: 2, evaluateEvery: 99 }
+    await expect(run({ ...spec, ...onDevice, until: { steps: 47 } })).rejects.toMatchObject({ code: 'DATA', details: { value: 50 } })
   })
 
   it('gathers and augments the rows itself', async () => {
@@ -61,6 +66,7 @@ describe.skipIf(lacksPlugins())('in one step on the device', () => {
     await run({ ...spec, ...onDevice, recompute: true, until: { steps: 20 }, out })
     expect(distance(await run({ ...spec, resume: out }), await run(spec))).toBeLessThan(1e-4)
     await expect(run({ ...spec, recompute: true })).rejects.toThrow(/recompute needs a GPU/)
+    await expect(run({ ...spec, ...onDevice, recompute: true, system: 'fsdp', workers: 2 })).rejects.toThrow(/recompute does not work/)
   })
 
   it('names the step at which the loss diverged, and keeps the checkpoint before it', async () => {

@@ -140,7 +140,8 @@ function stepOf(math: Arithmetic, optimizer: UpdateSpec['optimizer'], decays: bo
     }
     case 'adagrad': {
       const sum = add(first, mul(d, d))
-      return { change: div(mul(rate, d), plus(sqrt(sum), optimizer.epsilon)), next: [sum] }
+      // Without any epsilon, the rows that no batch has used would be 0 / 0.
+      return { change: div(mul(rate, d), plus(sqrt(sum), optimizer.epsilon || 2 ** -126)), next: [sum] }
     }
     case 'rmsprop': {
       const { decay: kept, epsilon, epsilonPlacement, centered, momentum } = optimizer

@@ -1,5 +1,5 @@
 /** Runs a system of roles on a fabric: counts the memory, creates a {@link Site} for each rank, runs its role, and returns the result. */
-import { deviceOf } from '../device/device-of.ts'
+import { openWorkerDevice } from '../device/open-worker-device.ts'
 import { blockRange } from '../../base/block-range.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
@@ -86,7 +86,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, code: RoleCode): RankT
   const facts = {}
   const blocks = job.hasCompanion ? [...job.rows.blocks, { start: shape.rows, end: shape.rows, weight: 0 }] : job.rows.blocks
   // Rank 0 may be a server that computes nothing.
-  const device = yield* deviceOf(rank, job.driverPlan, rank.rank === worldSize - 1)
+  const device = yield* openWorkerDevice(rank, job.driverPlan, rank.rank === worldSize - 1)
   const site: Site = {
     device,
     ...shape,

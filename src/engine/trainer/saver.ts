@@ -92,7 +92,7 @@ export class Saver {
 
   #writeOwn(dir: string, step: number): void {
     const { job, rank, buffers } = this.#parts
-    const tensors = namedTensors(job.layout, { ...buffers, best: undefined })
+    const tensors = namedTensors(job.layout, savedOf(buffers))
     const described = manifest(job, step, rank.worldSize, this.#evaluator.state)
     if (this.#writes.attempt(step, () => publishOwn(dir, described, tensors))) rank.emit({ type: 'checkpoint', step, dir })
   }
@@ -114,11 +114,11 @@ export class Saver {
       const tensors = namedTensors(job.layout, { ...state, best: buffers.best })
       write(undefined, { ...tensors, ...carried, clocks: { shape: [clocks.length], values: clocks } })
     } else if (!shard.isWhole) {
-      const classes = classesOf({ ...buffers, arrays: {} })
+      const classes = classesOf({ ...savedOf(buffers, buffers.best), arrays: {} })
       isWritten = yield* this.#saveParts(step, classes, (forms) => beginTensors(checkpoint.dir, step, forms), carried)
     } else if (perRank || rank.rank === 0) {
       const best = rank.rank === 0 ? buffers.best : undefined
-      write(perRank ? rank.rank : undefined, { ...namedTensors(job.layout, { ...buffers, best }), ...carried })
+      write(perRank ? rank.rank : undefined, { ...namedTensors(job.layout, savedOf(buffers, best)), ...carried })
     }
     if (perRank) yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' })
     if (rank.rank !== 0) return
@@ -302,6 +302,9 @@ export function manifest(job: TrainJob, step: number, worldSize: number, score: 
 
 /** The flat arrays that a checkpoint holds. */
 type SavedArrays = Pick<TrainBuffers, 'parameters'> & Partial<Pick<TrainBuffers, 'slots' | 'best' | 'arrays'>>
+
+/** Reads no other buffer, because a GPU would download it. */
+const savedOf = ({ parameters, slots, arrays }: TrainBuffers, best?: F32): SavedArrays => ({ parameters, slots, arrays, best })
 
 /** Flat arrays as named tensors, without padding or tail. */
 export function namedTensors(layout: ParameterLayout, saved: SavedArrays): Tensors {

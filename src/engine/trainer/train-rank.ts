@@ -28,7 +28,7 @@ import { PassiveStore } from '../parameter-server/store.ts'
 import { serveStore } from '../parameter-server/store-server.ts'
 import type { RankMemory } from './trainer-parts.ts'
 import { Trainer } from './trainer.ts'
-import { deviceOf } from '../device/device-of.ts'
+import { openWorkerDevice } from '../device/open-worker-device.ts'
 import { waitFor } from '../roles/role.ts'
 import { DiskTable } from '../disk/disk-table.ts'
 import { handOver, setParameters } from './rank-parameters.ts'
@@ -115,7 +115,7 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   // This sets the frozen parameters, which never change.
   for (const { copies } of own.frames) for (const copy of Object.values(copies)) copy.set(bound.parameters)
   const dataKernels = kernelsFor(dataSegment)
-  const device = yield* deviceOf(rank, job.driverPlan, rank.rank === 0)
+  const device = yield* openWorkerDevice(rank, job.driverPlan, rank.rank === 0)
   const divisor = bound.scalars.subarray(0, 1)
   const memory: RankMemory = { ...own, job, rank, shard, buffers: bound, frozen, staging, masks, device, divisor }
   const keeping = device && import('../device/keep-state.ts').then(({ keepState }) => keepState(device, memory, source, augmentation))

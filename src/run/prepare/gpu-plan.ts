@@ -1,5 +1,7 @@
 /** The parts of a job that differ on a GPU. */
 import { createHash } from 'node:crypto'
+import { ConfigError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import { type ParameterLayout, withFrozenApart } from '../../engine/parameters/layout.ts'
 import { passesOverZeros } from '../../engine/parameters/update-rule.ts'
@@ -18,6 +20,12 @@ export function planOnGpu(
   tables: readonly string[],
   optimizer: OptimizerSpec,
 ): Pick<TrainJob, 'program' | 'layout' | 'isOneStep'> {
+  if (spec.recompute && Object.keys(program.pieces ?? {}).length > 0) {
+    const fix = 'use microBatches, or the option recompute of gpipe'
+    throw new ConfigError(
+      faultText('train: recompute does not work with this system', 'one that keeps a step whole, such as bsp', 'one that cuts it', fix),
+    )
+  }
   // L-BFGS needs the loss for its line search.
   const isOneStep = optimizer.kind !== 'lbfgs' && updatesAtOnce(program, workers)
   // A device updates single rows only within the program that has computed their gradients.

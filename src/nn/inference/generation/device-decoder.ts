@@ -50,10 +50,7 @@ export class DeviceDecoder implements CachedDecoder {
     const capacity = Math.max(leastCapacity, 2 ** Math.ceil(Math.log2(needed.capacity)))
     const decoder = new DeviceDecoder(source, weights, { ...needed, capacity })
     unlessOpened.defer(() => decoder.#freeCaches())
-    const check = async () => ({ error: decoder.#compareWithCpu(source, needed.capacity) })
-    const { log } = weights.copy.mirror
-    log.addCheck(await notedOnce(decoder.#programs.step.compiled, check, ({ error }) => error > 0))
-    log.endStep('token')
+    await decoder.#check(source, needed.capacity)
     unlessOpened.move()
     return decoder
   }
@@ -89,6 +86,16 @@ export class DeviceDecoder implements CachedDecoder {
       prompt: this.#programs.prompt.bind({ ...arrays, ...this.#prompt }).run,
       step: this.#programs.step.bind({ ...arrays, ...this.#step, candidates: this.#candidates }).run,
     }
+  }
+
+  async #check(source: Weighted, capacity: number): Promise<void> {
+    const { mirror, checked } = this.#weights.copy
+    const { step } = this.#programs
+    if (checked.has(step)) return
+    const compare = async () => ({ error: this.#compareWithCpu(source, capacity) })
+    mirror.log.addCheck(await notedOnce(step.compiled, compare, ({ error }) => error > 0))
+    mirror.log.endStep('token')
+    checked.add(step)
   }
 
   begin(slot: number, prompt: readonly number[]): void {

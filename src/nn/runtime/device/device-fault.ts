@@ -17,5 +17,6 @@ export function deviceFault(message: string, isFull: boolean): TuttiError {
     const fix = 'check nvidia-smi, and then continue from the last checkpoint with --resume'
     return new BackendError(faultText('gpu: the driver or the GPU is lost', 'an answer', got, fix), { got })
   }
-  return new BackendError(`gpu: XLA has failed — ${got} (see tutti doctor, or use the device cpu)`, { got })
+  const other = /fmha|cudnn/i.test(message) ? '--precision tf32' : 'the device cpu'
+  return new BackendError(`gpu: XLA has failed — ${got} (see tutti doctor, or use ${other})`, { got })
 }

@@ -24,6 +24,8 @@ export interface DeviceSummary {
 /** The comparison of one graph with the CPU. */
 export interface Checked {
   readonly error: number
+  /** Present if the whole graph could not decide, so that each operator was compared by itself. */
+  readonly operatorError?: number | undefined
   /** The times of one run. Absent if the CPU computed fewer rows, or used several cores. */
   readonly seconds?: { readonly device: number; readonly cpu: number } | undefined
 }
@@ -108,12 +110,14 @@ export class DeviceLog {
   #tellCheck(what: string): void {
     if (!this.#tell || this.#checks.length === 0) return
     const { name } = this.#device
-    const margin = this.#error === 0 ? '' : ` within ${this.#error.toExponential(0)}`
+    const error = Math.max(...this.#checks.map((checked) => checked.operatorError ?? checked.error))
+    const margin = error === 0 ? '' : ` within ${error.toExponential(0)}`
+    const compared = this.#checks.some(({ operatorError }) => operatorError !== undefined) ? 'each operator' : `the first ${what}`
     const [device, cpu] = (['device', 'cpu'] as const).map((kind) =>
       sumOf(this.#checks.map(({ seconds }) => seconds?.[kind] ?? Number.NaN)),
     )
     const times = Number.isNaN(cpu) ? '' : `; it takes ${formatSeconds(device)} there, and ${formatSeconds(cpu)} on one core`
-    this.#tell(`the first ${what} on the ${name} equals that on the CPU${margin}${times}`)
+    this.#tell(`${compared} on the ${name} equals that on the CPU${margin}${times}`)
     if (cpu < device) warn(`gpu: one core computes this model faster than the ${name} (use the device cpu, or larger batches)`)
   }
 }

@@ -20,6 +20,8 @@ const isFrozen = (input: string): boolean => input.startsWith(parameterPrefix)
 export class ModelOnDevice implements Disposable {
   readonly mirror: Mirror
   readonly precision: Precision
+  /** The programs that have been compared with the CPU. */
+  readonly checked = new WeakSet<DeviceProgram>()
   readonly #programs = new Map<string, DeviceProgram>()
 
   /** @throws {BackendError} BACKEND without a plugin or a GPU */

@@ -36,6 +36,8 @@ export class Mirror {
   readonly #kept = new Set<Kept>()
   /** The arrays that two copies share. */
   readonly #shared = new Set<DeviceArray>()
+  /** The late downloads that nothing has waited for yet, and the arrays into which the device still writes. */
+  readonly #downloads = new Map<() => void, HostArray>()
   /** The tests of the programs that have run since the host last read a result. */
   readonly #unverified = new Set<() => void>()
   /** Tests fill the host's copy with NaN while the device is ahead, so that a stale read spoils the result. */
@@ -86,12 +88,14 @@ export class Mirror {
     }
   }
 
-  /** Starts to download the present value of a kept number. @returns the function that waits for it, which must be called exactly once */
+  /** Starts to download the present value of a kept number. @returns the function that waits for it, which may be called once */
   readLater(copy: Copy): () => number {
     const value = new Float32Array(1)
     const wait = this.device.download(this.#arraysOf([copy])[0], value)
     this.log.bytes.downloaded += value.byteLength
+    this.#downloads.set(wait, value)
     return () => {
+      this.#downloads.delete(wait)
       wait()
       if (!Number.isFinite(value[0])) this.#verify()
       return value[0]
@@ -162,8 +166,12 @@ export class Mirror {
 
   /** Frees all arrays on the device, without a download. */
   async close(): Promise<void> {
+    // Only a run that has failed leaves downloads behind, and it has already reported why.
+    const waits = Array.from(this.#downloads.keys(), (wait) => Promise.try(wait))
+    this.#downloads.clear()
     for (const copy of [...this.#copies.values()].flat()) this.#drop(copy)
     this.#transfers.close()
+    await Promise.allSettled(waits)
   }
 
   #within(host: HostArray): Copy[] {

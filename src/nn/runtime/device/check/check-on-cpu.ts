@@ -6,6 +6,7 @@
  * So above the limit, each operator must be right by itself, and the whole may differ only as much as the CPU does after a small shake.
  */
 import type { NumericArray } from '../../../../base/memory/dtype.ts'
+import { availableCores } from '../../../../base/memory/machine.ts'
 import { u } from '../../../../base/rng.ts'
 import { sumOf } from '../../../../base/sums.ts'
 import {
@@ -33,14 +34,16 @@ const limits = { float32: 0.01, tf32: 0.01, bfloat16: 0.04 }
 const shakes = { float32: 2 ** -20, tf32: 2 ** -10, bfloat16: 2 ** -7 }
 /** The device may differ this many times as much as the shaken run. */
 const tolerance = 3
-/** A tensor may differ by this share of all outputs together. Otherwise a gradient that is zero except for rounding would fail. */
+/** A difference counts against the norm of its tensor plus this share of all outputs together. */
 const noiseShares = { float32: 1e-3, tf32: 1e-3, bfloat16: 1e-2 }
+/** Below this share, a tensor is zero except for rounding, as is the gradient of a bias before a batch norm. It counts against all outputs. */
+const zeroShare = 1e-4
 /** The rounding of a float32 that an update changes only a little, relative to its value. */
 const rounding = 2 ** -22
 /** A graph that needs more operations or memory is checked on fewer rows. */
 const budget = { flops: 5e11, bytes: 2 ** 32 }
-/** If the fewest rows exceed the budget this many times, only the operators are checked. */
-const mostOverrun = 4
+/** If the fewest rows exceed the budget this many times, only the operators are checked. More cores can afford more operations. */
+const mostOverrun = { flops: Math.max(4, availableCores()), bytes: 4 }
 /** Below this share of the budget, the operators are checked on all rows. Four would have too few values to show a rare fault. */
 const smallShare = 0.01
 /** An update is checked on its smallest tensors, up to this many elements. */
@@ -56,7 +59,10 @@ export async function checkOnCpu(
   const { mirror, batchSize, precision = 'float32', update } = options
   const rows = affordableRows(graph, batchSize)
   const few = { ...options, batchSize: rows }
-  if (overrun(graph, rows) > mostOverrun) return { error: await checkOperators(graph, { ...options, batchSize: 1 }), isConclusive: true }
+  if (overrun(graph, rows, mostOverrun) > 1) {
+    const operatorError = await checkOperators(graph, { ...options, batchSize: 1 })
+    return { error: operatorError, operatorError, isConclusive: true }
+  }
   // Only a whole graph ignores the rows without weight, so a subgraph is compiled again for fewer rows.
   const isCut = [...graph.inputs, ...graph.outputs].some(({ name }) => name.startsWith(edgePrefix))
   using smaller = isCut && rows < batchSize ? DeviceProgram.of(graph, few) : undefined
@@ -74,8 +80,11 @@ export async function checkOnCpu(
   const isConclusive =
     Object.values(cpu.outputs).every((values) => !values.some(Number.isNaN)) && Number.isFinite(cpu.outputs['loss']?.[0] ?? 0)
   if (!isConclusive) return { error: 0, isConclusive }
-  if (!errors.every((error) => error <= limits[precision])) {
-    await checkOperators(graph, { ...options, batchSize: overrun(graph, rows) < smallShare ? rows : Math.min(rows, 4) })
+  const isClose = errors.every((error) => error <= limits[precision])
+  const areMostlyZero = Object.values(cpu.outputs).filter((values) => distance(values) === 0).length > names.length / 3
+  const probed = { ...options, batchSize: overrun(graph, rows) < smallShare ? rows : Math.min(rows, 4) }
+  const operatorError = isClose && !areMostlyZero ? undefined : await checkOperators(graph, probed)
+  if (!isClose) {
     const usual = errorsOf((await onCpu(compared, shaken(compared, inputs, shakes[precision]), few)).outputs)
     requireClose(names, errors, (at) => limits[precision] + tolerance * (usual[at] || 0), mirror.device.name)
   }
@@ -89,14 +98,15 @@ export async function checkOnCpu(
   }
   return {
     error: Math.max(0, ...errors),
+    operatorError,
     isConclusive,
     seconds: cpu.seconds === undefined ? undefined : { cpu: cpu.seconds, device: device.seconds },
   }
 }
 
-const overrun = (graph: Graph, rows: number): number =>
+const overrun = (graph: Graph, rows: number, times = { flops: 1, bytes: 1 }): number =>
   graph.inputs.some(({ shape }) => shape.some(isBatchDim))
-    ? Math.max((flopsPerSample(graph) * rows) / budget.flops, workingBytes(graph, rows) / budget.bytes)
+    ? Math.max((flopsPerSample(graph) * rows) / budget.flops / times.flops, workingBytes(graph, rows) / budget.bytes / times.bytes)
     : 0
 
 /** A batch norm needs two rows, and has the same statistics on their copies only if all are repeated equally often. */
@@ -154,11 +164,12 @@ function relativeErrors(found: Buffers, expected: Buffers, inputs: Buffers, nois
     const before = name.startsWith(nextPrefix) ? inputs[name.slice(nextPrefix.length)] : undefined
     return { norm: distance(values, before), difference: distance(values, found[name]) - (before ? rounding * distance(before) : 0) }
   })
-  const noise = noiseShare * Math.sqrt(sumOf(sizes.map(({ norm }) => norm ** 2)))
-  return sizes.map(({ norm, difference }) => (difference <= 0 ? 0 : difference / (norm + noise)))
+  const total = Math.sqrt(sumOf(sizes.map(({ norm }) => norm ** 2)))
+  const scaleOf = (norm: number): number => (norm > 0 && norm < zeroShare * total ? total : norm + noiseShare * total)
+  return sizes.map(({ norm, difference }) => (difference <= 0 ? 0 : difference / scaleOf(norm)))
 }
 
-/** The inputs with each parameter moved by up to a share of itself. */
+/** The inputs with each parameter and feature moved by up to a share of itself. */
 function shaken(graph: Graph, inputs: Buffers, share: number): Buffers {
   const factors = Float32Array.from({ length: 65_537 }, (_, at) => 1 + share * (2 * u(1, 0, at, 0) - 1))
   function shake(given: NumericArray): NumericArray {
@@ -166,8 +177,8 @@ function shaken(graph: Graph, inputs: Buffers, share: number): Buffers {
     for (let at = 0; at < values.length; at++) values[at] *= factors[at % factors.length]
     return values
   }
-  const parameters = graph.inputs.filter(({ name }) => name.startsWith(parameterPrefix))
-  return { ...inputs, ...Object.fromEntries(parameters.map(({ name }) => [name, shake(inputs[name])])) }
+  const rounded = graph.inputs.filter(({ name, dtype }) => dtype === 'float32' && name in inputs && name !== 'target')
+  return { ...inputs, ...Object.fromEntries(rounded.map(({ name }) => [name, shake(inputs[name])])) }
 }
 
 /** Runs the program into its own outputs, which stay on the device until they are read. @param bound - The arrays of the real runs */

@@ -4,13 +4,14 @@
  */
 import type { NumericArray } from '../../../../base/memory/dtype.ts'
 import { u } from '../../../../base/rng.ts'
-import { GraphBuilder } from '../../../graph/builder.ts'
+import { GraphBuilder, type Value } from '../../../graph/builder.ts'
 import { backward } from '../../../graph/grad.ts'
 import { edgePrefix, gradientPrefix, type Graph, isBatchDim, type Node, rowGradientPrefix, valueTypes } from '../../../graph/graph.ts'
 import { ruleOf } from '../../../graph/ops/table.ts'
 import { ancestorsOf } from '../../../graph/prune.ts'
 import type { TensorInfo } from '../../executable.ts'
 import { DeviceProgram } from '../device-program.ts'
+import type { ScaledAttributes } from '../hlo/attention.ts'
 import { withFusedAttention } from '../hlo/fuse-short-attention.ts'
 import { type CheckOptions, distance, emptyArrays, onCpu, requireClose } from './on-cpu.ts'
 
@@ -57,18 +58,27 @@ function probeOf(graph: Graph): Graph {
     inputs.some((id) => types.get(id)!.shape.some(isBatchDim)) &&
     ruleOf(op).gradient !== undefined
   const kindOf = ({ op, attrs, inputs }: Node): string => JSON.stringify([op, attrs, inputs.map((id) => types.get(id)!.shape)])
+  const repeated = new Map(forward.flatMap(({ op, id, inputs }) => (op === 'broadcastTo' ? [[id, inputs[0]]] : [])))
   const builder = new GraphBuilder()
   for (const [node] of Map.groupBy(forward.filter(computes), kindOf).values()) {
     const title = `${node.op} (${node.layer ?? 'loss'}, ${node.id})`
-    const operands = node.inputs.map((id, at) => builder.input(`${title}:${at}`, types.get(id)!.shape, types.get(id)!.dtype))
-    // The CPU knows no factor within attention.
-    const value = builder.add(node.op, operands, node.op === 'attention' ? { causal: node.attrs.causal } : node.attrs)
+    const ids = node.inputs.map((id) => (node.op === 'attention' && repeated.get(id)) || id)
+    const operands = ids.map((id, at) => builder.input(`${title}:${at}`, types.get(id)!.shape, types.get(id)!.dtype))
+    const value = node.op === 'attention' ? attend(operands, node.attrs) : builder.add(node.op, operands, node.attrs)
     builder.output(title, value)
     const wanted = learns ? operands.filter(({ dtype }) => dtype === 'float32') : []
     const gradients = backward(value, () => builder.input(`${title}:upstream`, value.shape, 'float32'), wanted)
     for (const [at, gradient] of gradients.entries()) builder.output(`gradient ${at} of ${title}`, gradient)
   }
   return builder.build()
+}
+
+/** Attention in the form of a model, so that cuDNN gets the same factor and the same kind of mask. */
+function attend([q, k, v, ...masks]: readonly Value[], { causal, factor = 1 }: ScaledAttributes): Value {
+  const { builder } = q
+  const shape = [...q.shape.slice(0, -2), 1, k.shape.at(-2)!]
+  const biases = masks.map((mask) => builder.add('broadcastTo', [mask], { shape }))
+  return builder.add('attention', [builder.add('scale', [q], { factor }), k, v, ...biases], { causal })
 }
 
 /** Numbers that bfloat16 holds exactly. Vectors may be variances, so they are positive. Weights are small, and all ids are 0. */

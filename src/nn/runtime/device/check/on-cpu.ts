@@ -55,6 +55,6 @@ export function requireClose(names: readonly string[], errors: readonly number[]
   const [name, error] = [names[wrong], errors[wrong]]
   const what = `gpu: the ${device} computes ${name} differently from the CPU`
   const expected = `a relative difference of at most ${limitOf(wrong).toPrecision(2)}`
-  const fix = 'use the device cpu, and report this with the output of tutti doctor'
+  const fix = 'try --precision float32 or the device cpu, and report this with the output of tutti doctor'
   throw new BackendError(faultText(what, expected, error.toPrecision(2), fix), { name, error })
 }
