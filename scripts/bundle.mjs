@@ -7,7 +7,7 @@ import { rolldown } from 'rolldown'
 import { cacheLargeChunks } from './cached-chunks.mjs'
 import { at, filesBelow, root } from './project.mjs'
 
-/** Modules that stay separate files only because tests and scripts import them. */
+/** Modules that stay separate files only because tests, benchmarks and scripts import them. */
 const inner = [
   'code-cache.js',
   'cli/program.js',
@@ -20,7 +20,22 @@ const inner = [
   'experiments/workloads/run.js',
   'experiments/workloads/score-run.js',
   'data/rows/batches.js',
+  'estimators/estimator.js',
   'estimators/index.js',
+  'estimators/table.js',
+  'data/index.js',
+  'data/preprocessing/transformer.js',
+  'data/registry/load.js',
+  'data/standardise.js',
+  'experiments/bench/bench.js',
+  'fabric/index.js',
+  'nn/graph/index.js',
+  'run/plan/plan-layers.js',
+  'systems/define.js',
+  'systems/index.js',
+  'systems/reinforcement/parts/acting/epsilon-greedy.js',
+  'systems/reinforcement/parts/acting/policy-server.js',
+  'systems/reinforcement/parts/acting/served-actor.js',
   'estimators/explain/background.js',
   'estimators/trust/predicted-sample.js',
   'fabric/launchers/native-exit.js',

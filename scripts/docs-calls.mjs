@@ -2,12 +2,13 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import * as tutti from '../dist/index.js'
 import { at } from './project.mjs'
+import { Estimator } from '../dist/estimators/estimator.js'
 
 const sample = await tutti.data.load('waveform-21', { rows: 100, testRows: 0 })
 
 /** The estimators that a system fits directly, in the order of their names. The others need arguments, or start no run. */
 const estimators = Object.entries(tutti).flatMap(([name, Class]) => {
-  if (!(Class.prototype instanceof tutti.Estimator)) return []
+  if (!(Class.prototype instanceof Estimator)) return []
   try {
     const estimator = new Class()
     return [{ name, forms: [estimator.form.id, estimator.alsoFittedBy], ownSystem: estimator.plan(sample).system }]

@@ -1,5 +1,5 @@
 import type { TrainRun, TrainSpec } from '../dist/index.js'
-import type { AnySystem } from '../dist/systems/index.js'
+import type { AnySystem } from 'tutti/systems'
 
 export const features: Readonly<Record<string, Partial<TrainSpec>>>
 export function networkFor(system: string, feature: string): Partial<TrainSpec>

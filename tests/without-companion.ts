@@ -1,5 +1,6 @@
 /** Copies of built-in systems whose worker 0 runs no tasks, as in earlier versions. So faults can end all workers that do. */
-import { findSystem, type RoleSystem } from 'tutti/systems'
+import type { RoleSystem } from 'tutti/systems'
+import { findSystem } from '../dist/systems/index.js'
 
 function withoutCompanion(id: string): RoleSystem {
   const system = findSystem(id) as RoleSystem

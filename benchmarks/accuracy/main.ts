@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { data, runWorkload, workloads } from 'tutti'
-import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { writeArrays } from './write-arrays.ts'
 
 const only = process.env['TUTTI_BENCH_WORKLOADS']?.split(',')

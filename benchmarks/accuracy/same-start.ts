@@ -11,12 +11,14 @@ import { fileURLToPath } from 'node:url'
 import { data, nn, optim, train } from 'tutti'
 import { writeArrays } from './write-arrays.ts'
 import { writeNpy } from './npy.ts'
+import { parameterLength } from '../../src/nn/parameter.ts'
+import { initialise } from '../../dist/nn/initialise.js'
 
 const steps = 60
 const rows = await data.load('ptb', { tokens: 232_397 })
 const model = nn.lstmLm()
-const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-nn.initialise(model.parameters, 1, values)
+const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+initialise(model.parameters, 1, values)
 
 const losses: number[] = []
 const run = await train(

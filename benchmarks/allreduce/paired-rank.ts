@@ -1,7 +1,7 @@
 /** The job of one MPI process: it alternates between short batches of tutti's all-reduce, of bare calls from JavaScript and of a loop in C. */
 import { createRequire } from 'node:module'
 import type Koffi from 'koffi'
-import type { RankModule, RankTask } from 'tutti/fabric'
+import type { RankModule, RankTask } from '../../dist/fabric/index.js'
 
 export interface PairedJob {
   readonly length: number

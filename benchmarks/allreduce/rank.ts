@@ -1,5 +1,5 @@
 /** The job of one worker: it times batches of all-reduces, and on threads also batches of plain copies. */
-import type { RankEnvironment, RankModule, RankTask } from 'tutti/fabric'
+import type { RankEnvironment, RankModule, RankTask } from '../../dist/fabric/index.js'
 
 export interface AllReduceJob {
   readonly cases: readonly { readonly length: number; readonly iterations: number }[]

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { type BenchContext, type BenchRow, cacheFolder } from 'tutti/bench'
+import { type BenchContext, type BenchRow, cacheFolder } from '../../dist/experiments/bench/bench.js'
 import { joinRecordings } from './join-recordings.ts'
 
 interface Task {

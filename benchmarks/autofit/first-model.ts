@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { type BenchContext, type BenchRow, mean, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { findData, mixedTables } from './mixed-tables.ts'
 
 export async function* timeFirstModels({ dir, signal }: BenchContext, seeds: readonly number[]): AsyncGenerator<BenchRow> {

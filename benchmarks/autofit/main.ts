@@ -1,5 +1,5 @@
 import { delimiter } from 'node:path'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { timeFirstModels } from './first-model.ts'
 import { compareOnMixed } from './mixed.ts'
 import { mixedTables } from './mixed-tables.ts'

@@ -1,6 +1,6 @@
 /** Compares `autofit` with skrub and FLAML on tables with dates, text or many categories. Each side reads the file itself. */
 import { autofit, type Dataset, data } from 'tutti'
-import { type BenchContext, type BenchRow, mean, type PythonPeer, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, type PythonPeer, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { findData, type MixedTable, mixedTables } from './mixed-tables.ts'
 import { cores, install, startPeers } from './peers.ts'
 

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { type BenchContext, PythonPeer } from 'tutti/bench'
+import { type BenchContext, PythonPeer } from '../../dist/experiments/bench/bench.js'
 
 export const cores = availableParallelism()
 export const install = 'pip install scikit-learn==1.9.1 pandas skrub==0.11.0 "flaml[automl]==2.8.0"'

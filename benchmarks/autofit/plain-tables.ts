@@ -1,5 +1,6 @@
 import { type Dataset, data } from 'tutti'
 import { findData } from './mixed-tables.ts'
+import { datasetIds } from '../../src/data/registry/registry.ts'
 
 const listed = [
   ...['iris', 'wine', 'sonar', 'ionosphere', 'breast-cancer', 'banknote', 'pendigits', 'covtype', 'adult', 'a9a'],
@@ -13,6 +14,6 @@ export const plainIds: readonly string[] = [...listed, ...(bank ? ['bank-marketi
 
 /** @param id - One of {@link plainIds}, or a file whose last column is the target */
 export function loadTable(id: string): Promise<Dataset> {
-  const known = data.datasetIds.find((each) => each === id)
+  const known = datasetIds.find((each) => each === id)
   return known ? data.load(known) : data.readFile(id === 'bank-marketing' && bank ? bank : id)
 }

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { autofit, type Dataset, data } from 'tutti'
-import { type BenchContext, type BenchRow, mean, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { cores, install, startPeers } from './peers.ts'
 import { loadTable } from './plain-tables.ts'
+import { widthOf } from '../../src/data/sparse.ts'
 
 /** The scores of one model on the held-out rows, by unit. Lower is better. */
 type Scores = Readonly<Record<string, number>>
@@ -63,7 +64,7 @@ function writeRows(folder: string, train: Dataset, test: Dataset, seed: number):
     writeFileSync(join(folder, `${part}-x`), Float64Array.from(features.values))
     writeFileSync(join(folder, `${part}-y`), Float64Array.from(target!.values))
   }
-  const categories = Array.from({ length: data.widthOf(train) }, (_, at) => test.categories?.[at]?.length ?? 0)
+  const categories = Array.from({ length: widthOf(train) }, (_, at) => test.categories?.[at]?.length ?? 0)
   writeFileSync(join(folder, 'rows.json'), JSON.stringify({ categories, classes: train.classes?.length ?? 0, seed }))
 }
 

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { data, type Dataset } from 'tutti'
-import { type BenchContext, type BenchRow, interleave, PythonPeer } from 'tutti/bench'
-import { HistGradientBoostingClassifier, HistGradientBoostingRegressor } from 'tutti/estimators'
+import { type BenchContext, type BenchRow, interleave, PythonPeer } from '../../dist/experiments/bench/bench.js'
+import { HistGradientBoostingClassifier, HistGradientBoostingRegressor } from 'tutti'
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen

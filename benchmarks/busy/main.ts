@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { data, nn, optim, train } from 'tutti'
-import { type BenchContext, type BenchRow, interleave } from 'tutti/bench'
-import { fabricRequirements } from 'tutti/fabric'
+import { type BenchContext, type BenchRow, interleave } from '../../dist/experiments/bench/bench.js'
+import { fabricRequirements } from '../../dist/fabric/index.js'
 
 /** Threads of the other program for each core. */
 const loadPerCore = 10

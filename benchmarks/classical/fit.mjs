@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { data, explain } from 'tutti'
-import { peakBytes } from 'tutti/bench'
+import { peakBytes } from '../../dist/experiments/bench/bench.js'
 
 const [folder, text] = process.argv.slice(2)
 const { estimator, timed, threads: workers } = JSON.parse(text)

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type BenchContext, type BenchRow, interleave, type PythonAnswer, PythonPeer } from 'tutti/bench'
+import { type BenchContext, type BenchRow, interleave, type PythonAnswer, PythonPeer } from '../../dist/experiments/bench/bench.js'
 import type { Case, Family } from './case.ts'
 import { association } from './cases/association.ts'
 import { bayes } from './cases/bayes.ts'

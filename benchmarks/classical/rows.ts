@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Dataset, data } from 'tutti'
+import { whereIs } from '../../dist/data/registry/load.js'
+import { widthOf } from '../../src/data/sparse.ts'
 
 /** Turns a regression target into two classes: above and below its mean. */
 function aboveMean(rows: Dataset): Dataset {
@@ -54,7 +56,7 @@ async function withGaps(): Promise<Dataset> {
 /** The texts of film reviews, as a table with one column. */
 async function reviews(): Promise<Dataset> {
   await data.load('imdb', { rows: 1 })
-  const { paths } = await data.whereIs('imdb')
+  const { paths } = await whereIs('imdb')
   return data.readFile(paths[0]!, { target: 'none', ignore: ['id', 'label', 'rating'] })
 }
 
@@ -110,10 +112,7 @@ export function writeDataset(rows: Dataset, folder: string): void {
         Float32Array.from(features.values, (value) => value * normalize.scale + normalize.shift),
       )
     if (target) write('y', classes ? (target.values as Int32Array) : Float32Array.from(target.values))
-    return [
-      set,
-      { rows: some.rows, width: data.widthOf(some), sparse: sparse !== undefined, target: classes ? 'classes' : target && 'values' },
-    ]
+    return [set, { rows: some.rows, width: widthOf(some), sparse: sparse !== undefined, target: classes ? 'classes' : target && 'values' }]
   })
   writeFileSync(join(folder, 'rows.json'), JSON.stringify(Object.fromEntries(described)))
 }

@@ -4,7 +4,7 @@ import { createWriteStream, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
-import { type BenchContext, type BenchRow, interleave, type PythonAnswer, PythonPeer } from 'tutti/bench'
+import { type BenchContext, type BenchRow, interleave, type PythonAnswer, PythonPeer } from '../../dist/experiments/bench/bench.js'
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen

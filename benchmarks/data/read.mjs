@@ -1,7 +1,7 @@
 // Runs tutti in its own process, like the baseline: read.mjs FILE, then `run TIMES` on stdin.
 import { createInterface } from 'node:readline'
 import { data } from 'tutti'
-import { peakBytes } from 'tutti/bench'
+import { peakBytes } from '../../dist/experiments/bench/bench.js'
 
 for await (const line of createInterface({ input: process.stdin })) {
   const times = Number(line.split(' ')[1])

@@ -4,7 +4,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { type BenchContext, type BenchRow, interleave, mean, median, PythonPeer, timePerIteration } from 'tutti/bench'
+import {
+  type BenchContext,
+  type BenchRow,
+  interleave,
+  mean,
+  median,
+  PythonPeer,
+  timePerIteration,
+} from '../../dist/experiments/bench/bench.js'
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen

@@ -1,4 +1,4 @@
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import * as m3 from './m3.ts'
 import * as tables from './tables.ts'
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { autofit, data } from 'tutti'
-import { type BenchContext, type BenchRow, mean, PythonPeer } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, PythonPeer } from '../../dist/experiments/bench/bench.js'
 import { findData } from '../autofit/mixed-tables.ts'
 import { type Point, type PublicSeries, publicSeries, readPoints } from './series.ts'
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { TuttiError } from 'tutti'
-import type { BenchContext, BenchReport, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchReport, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { chosenJobs, type Job, nameOf, sidesOf } from './jobs.ts'
 import { resultRows } from './result-rows.ts'
 import { logFolder, runJobs } from './run-jobs.ts'

@@ -1,5 +1,5 @@
 /** Turns the outcomes of the sides into rows. A side without a figure has the value 0 or null, and the note says why. */
-import type { BenchRow } from 'tutti/bench'
+import type { BenchRow } from '../../dist/experiments/bench/bench.js'
 import type { GpuCase, Side } from './cases.ts'
 import type { Job } from './jobs.ts'
 import type { Kind } from './settings.ts'

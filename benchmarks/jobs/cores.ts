@@ -1,5 +1,5 @@
 /** Two cores against one on ten times the flights, where the warm-up of each thread matters less. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { compare } from './compare.ts'
 import { oneCore } from './sides.ts'
 import { flights } from './tables.ts'

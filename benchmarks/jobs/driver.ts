@@ -2,7 +2,7 @@
 import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { runJob } from './compare.ts'
 import { onMpi } from './sides.ts'
 import { flights, type Table } from './tables.ts'

@@ -1,5 +1,5 @@
 /** The flights against Python, and two cores against one. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { compare } from './compare.ts'
 import { lightGbm, oneCore, scikitLearn, twoApart } from './sides.ts'
 import { flights } from './tables.ts'

@@ -1,5 +1,5 @@
 /** A forest on the flights against Spark and Python. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { compare } from './compare.ts'
 import { oneCore, scikitLearn, spark } from './sides.ts'
 import { flights } from './tables.ts'

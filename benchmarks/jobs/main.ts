@@ -1,5 +1,5 @@
 /** Runs all parts. Each of them is also a benchmark of its own. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import * as cores from './cores.ts'
 import * as driver from './driver.ts'
 import * as flights from './flights.ts'

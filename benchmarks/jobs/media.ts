@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { writePhotos, writeRecordings } from '../../tests/media/made-up.ts'
 import { compare } from './compare.ts'
 import { oneCore, pyTorch } from './sides.ts'

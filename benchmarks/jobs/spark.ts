@@ -1,5 +1,5 @@
 /** Logistic regression on the flights against Spark. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { compare } from './compare.ts'
 import { spark } from './sides.ts'
 import { flights } from './tables.ts'

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parquetWriteFile } from 'hyparquet-writer'
-import { type BenchContext, cacheFolder } from 'tutti/bench'
+import { type BenchContext, cacheFolder } from '../../dist/experiments/bench/bench.js'
 import { missingOf, python } from './python.ts'
 
 /** The baselines are told the kinds of the columns, which tutti has to detect. The classes are `yes` and `no`. */

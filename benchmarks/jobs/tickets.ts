@@ -1,5 +1,5 @@
 /** One CSV file with dates and text. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { compare } from './compare.ts'
 import { oneCore, scikitLearn, spark } from './sides.ts'
 import { tickets } from './tables.ts'

@@ -1,5 +1,5 @@
 /** A wide table of numbers. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { compare } from './compare.ts'
 import { lightGbm, oneCore, scikitLearn, spark } from './sides.ts'
 import { wide } from './tables.ts'

@@ -1,5 +1,5 @@
 import { systems } from 'tutti'
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import {
   accuracyOf,
   type Check,

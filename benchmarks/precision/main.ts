@@ -1,6 +1,6 @@
 /** Compares bfloat16 with float32: the time of a step, and the score after training. See README.md. */
 import { data, runWorkload, workloads } from 'tutti'
-import { type BenchContext, type BenchRow, interleave, mean, relativeSpread, timePerIteration } from 'tutti/bench'
+import { type BenchContext, type BenchRow, interleave, mean, relativeSpread, timePerIteration } from '../../dist/experiments/bench/bench.js'
 import { findLibrary } from '../../src/nn/runtime/onednn/library.ts'
 import { cases, type ModelCase } from '../models/cases.ts'
 import { prepareStep } from '../models/training-step.ts'

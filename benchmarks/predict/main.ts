@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { data, loadModel, nn, optim, train } from 'tutti'
-import { type BenchContext, type BenchRow, interleave, PythonPeer, timePerIteration } from 'tutti/bench'
-import { HistGradientBoostingClassifier, LogisticRegression, MLPClassifier, Pipeline, RandomForestClassifier } from 'tutti/estimators'
+import { type BenchContext, type BenchRow, interleave, PythonPeer, timePerIteration } from '../../dist/experiments/bench/bench.js'
+import { HistGradientBoostingClassifier, LogisticRegression, MLPClassifier, Pipeline, RandomForestClassifier } from 'tutti'
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen

@@ -1,4 +1,4 @@
-import { type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { type Bench, numbersOf } from './sides.ts'
 
 const prompts = [

@@ -1,6 +1,6 @@
 // Trains a language model for a few steps, and prints the same numbers as peers/language_steps.py.
 import { data, loadPretrained, optim, train } from 'tutti'
-import { peakBytes } from 'tutti/bench'
+import { peakBytes } from '../../dist/experiments/bench/bench.js'
 
 const { model: name, text, tokens, rows, rank, system, workers, skipped, steps } = JSON.parse(process.argv[2])
 const whole = await loadPretrained(`hf:${name}`, { maxTokens: tokens })

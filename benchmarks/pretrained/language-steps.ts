@@ -1,5 +1,5 @@
 /** Steps of SmolLM2 with adapters, on one worker and on two processes. */
-import type { BenchRow } from 'tutti/bench'
+import type { BenchRow } from '../../dist/experiments/bench/bench.js'
 import { type Bench, compared, type Measure, smolLm2 } from './sides.ts'
 
 const rows = 4

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { data, loadPretrained, optim, summarizeRun, train } from 'tutti'
-import { type BenchContext, type BenchRow, mean, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { generationRows } from './generation.ts'
 import { languageStepRows, processRows } from './language-steps.ts'
 import { perplexityRows } from './perplexity.ts'

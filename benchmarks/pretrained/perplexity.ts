@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { data, loadPretrained, optim, train } from 'tutti'
-import type { BenchRow } from 'tutti/bench'
+import type { BenchRow } from '../../dist/experiments/bench/bench.js'
 import { type Bench, dataFile, install, numbersOf, smolLm2 } from './sides.ts'
 
 const recipe = { rank: 8, batchSize: 4, learningRate: 1e-3 }

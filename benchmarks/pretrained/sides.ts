@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { loadPretrained } from 'tutti'
-import { type BenchContext, type BenchRow, cacheFolder, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, cacheFolder, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 
 const execute = promisify(execFile)
 

@@ -1,6 +1,6 @@
 // Trains a pretrained model for a few steps in this process, and prints the cost as JSON: `node steps.mjs CASE KIND STEPS`.
 import { data, loadPretrained, optim, train } from 'tutti'
-import { peakBytes } from 'tutti/bench'
+import { peakBytes } from '../../dist/experiments/bench/bench.js'
 
 const [name, kind, count] = process.argv.slice(2)
 const steps = Number(count)

@@ -1,5 +1,5 @@
 import { workloads } from 'tutti'
-import { type BenchContext, type BenchRow, mean, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { type Cell, casesOfEntry, standardEntries, systemRows } from '../../dist/experiments/suite/for-scripts.js'
 import { runCases } from '../suite/run-cases.ts'
 

@@ -1,5 +1,5 @@
 import { systems, workloads } from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { casesOfEntry, successOf, tableGroup } from '../../dist/experiments/suite/for-scripts.js'
 import { estimate, intervalText } from '../rl/estimate.ts'
 import { runCases } from '../suite/run-cases.ts'

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { type BenchContext, cacheFolder, PythonPeer } from 'tutti/bench'
+import { type BenchContext, cacheFolder, PythonPeer } from '../../dist/experiments/bench/bench.js'
 import type { Outcome, Settings, Trial } from './cases.ts'
 
 const names = { plain: 'plain PyTorch loop', sb3: 'Stable-Baselines3' } as const

@@ -1,4 +1,4 @@
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { Baseline } from './baseline.ts'
 import { a2c, dqn, forScore, games, minAtar, type Outcome, ppo, sac, seeds, type Settings, untilSolved } from './cases.ts'
 import { estimate, intervalText } from './estimate.ts'

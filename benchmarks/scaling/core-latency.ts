@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
-import { median } from 'tutti/bench'
+import { median } from '../../dist/experiments/bench/bench.js'
 
 const [bursts, trips] = [21, 2000]
 

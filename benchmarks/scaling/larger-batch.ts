@@ -1,5 +1,5 @@
 import { data, nn, optim, train } from 'tutti'
-import { type BenchContext, type BenchRow, mean, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { applyUpdate, computeGradients, defineSystem, trainingProgram } from 'tutti/systems'
 import { freshRun } from './fresh-run.ts'
 

@@ -1,4 +1,4 @@
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { jobs } from './jobs.ts'
 import { largerBatch } from './larger-batch.ts'
 import { manyWorkers } from './many-workers.ts'

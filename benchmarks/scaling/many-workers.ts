@@ -1,5 +1,5 @@
 /** What each worker communicates in a step. The virtual fabric counts this for more workers than the machine has cores. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { freshRun } from './fresh-run.ts'
 import { figure } from './second-worker.ts'
 

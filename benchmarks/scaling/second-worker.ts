@@ -1,5 +1,5 @@
 /** The training time of a job with two workers, against one. */
-import { type BenchContext, type BenchRow, mean, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { coreLatency } from './core-latency.ts'
 import { freshRun } from './fresh-run.ts'
 

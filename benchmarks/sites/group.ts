@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { type Dataset, openGroup, type TrainedModel } from 'tutti'
-import type { BenchRow } from 'tutti/bench'
+import type { BenchRow } from '../../dist/experiments/bench/bench.js'
 import { formGroup, startSites } from '../../dist/sites/local-group.js'
 import { target } from './rows.ts'
 

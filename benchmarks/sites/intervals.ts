@@ -1,7 +1,7 @@
 /** How often the 95 % interval of a noisy score contains the true score. */
 import { join } from 'node:path'
 import { data, LogisticRegression, Pipeline } from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { rng } from '../../dist/base/rng.js'
 import type { Group } from '../../dist/sites/coordinator/group.js'
 import { scoreModel } from '../../dist/sites/coordinator/score-model.js'

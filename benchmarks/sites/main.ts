@@ -1,4 +1,4 @@
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { run as scores } from './scores.ts'
 import { run as times } from './times.ts'
 

@@ -1,7 +1,7 @@
 /** Sites that are divided by age, against pooled rows. */
 import { join } from 'node:path'
 import * as tutti from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { freePort } from '../../dist/sites/local-group.js'
 import { startRelay } from '../../tests/sites/relay.ts'
 import { accuracyOf, compared, scratchFolder, startGroup } from './group.ts'

@@ -1,7 +1,7 @@
 /** Private networks with their default options, against private logistic regression. */
 import { join } from 'node:path'
 import { data } from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { accuracyOfCommand, compared, runSites, scratchFolder } from './group.ts'
 import { byAge, divide, rangesOf, writeCsv } from './rows.ts'
 

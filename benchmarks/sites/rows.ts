@@ -2,17 +2,18 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ColumnTransformer, data, type Dataset, OneHotEncoder, StandardScaler } from 'tutti'
+import { widthOf } from '../../src/data/sparse.ts'
 
 export const target = 'class'
 
 export const byAge = (age: number): number => (age < 30 ? 0 : age < 50 ? 1 : 2)
 
 export const columnsOf = (rows: Dataset): readonly string[] =>
-  rows.featureNames ?? Array.from({ length: data.widthOf(rows) }, (_, at) => `x${at}`)
+  rows.featureNames ?? Array.from({ length: widthOf(rows) }, (_, at) => `x${at}`)
 
 /** @param siteOf - The site of a row, from its age and its place in the order of ages, from 0 to 1 */
 export function divide(all: Dataset, siteOf: (age: number, place: number) => number): Dataset[] {
-  const ageOf = (row: number): number => all.features.values[row * data.widthOf(all)]!
+  const ageOf = (row: number): number => all.features.values[row * widthOf(all)]!
   const parts: number[][] = []
   for (const [at, row] of [...Array(all.rows).keys()].sort((a, b) => ageOf(a) - ageOf(b)).entries()) {
     const site = siteOf(ageOf(row), at / all.rows)
@@ -29,7 +30,7 @@ export function divide(all: Dataset, siteOf: (age: number, place: number) => num
 
 /** Returns the path of the table. */
 export function writeCsv(path: string, rows: Dataset): string {
-  const [width, { values }] = [data.widthOf(rows), rows.features]
+  const [width, { values }] = [widthOf(rows), rows.features]
   const cellsOf = (row: number) =>
     Array.from(values.subarray(row * width, (row + 1) * width), (value, at) => rows.categories?.[at]?.[value] ?? value)
   const lines = Array.from({ length: rows.rows }, (_, row) => [...cellsOf(row), rows.classes![rows.target!.values[row]!]])

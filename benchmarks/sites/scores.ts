@@ -1,5 +1,5 @@
 /** The parts that measure no time, so they may run on a busy machine. */
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { run as intervals } from './intervals.ts'
 import { run as pooled } from './pooled.ts'
 import { run as privacy } from './privacy.ts'

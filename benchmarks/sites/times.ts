@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import * as tutti from 'tutti'
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { scratchFolder } from './group.ts'
 import { boosting, groupOf } from './pooled.ts'
 import { measureRounds, type Round } from './rounds.ts'

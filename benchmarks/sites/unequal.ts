@@ -1,7 +1,7 @@
 /** Every offered model with its default options, at sites whose sizes differ thirtyfold. */
 import { join } from 'node:path'
 import * as tutti from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { accuracyOfCommand, compared, runSites, scratchFolder } from './group.ts'
 import { columnsOf, divide, target, writeCsv } from './rows.ts'
 

@@ -2,8 +2,8 @@ import { appendFileSync, copyFileSync, mkdtempSync, rmSync, statSync, writeFileS
 import { freemem, tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { data, readRun } from 'tutti'
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
-import { fabricRequirements } from 'tutti/fabric'
+import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
+import { fabricRequirements } from '../../dist/fabric/index.js'
 import { measure, type Usage } from './measure.ts'
 import * as splitModel from './split-model.ts'
 

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { freemem, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readRun } from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
-import { fabricRequirements } from 'tutti/fabric'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
+import { fabricRequirements } from '../../dist/fabric/index.js'
 import { measure } from './measure.ts'
 
 const MiB = 2 ** 20

@@ -1,6 +1,6 @@
 // Runs one step in a new process, and prints the time until its end: `node first-step.mjs CASE [FABRIC WORKERS]`.
 import { data, fit as fitSystem, nn, optim, train } from 'tutti'
-import { launch } from 'tutti/fabric'
+import { launch } from '../../dist/fabric/index.js'
 
 const [name, fabric = 'threads', workers = '1'] = process.argv.slice(2)
 const spread = { fabric, workers: Number(workers) }

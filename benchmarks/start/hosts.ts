@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { readText } from '../../src/base/memory/machine.ts'
 import { bare, hasSshHosts, prepared, SshHosts } from '../../tests/ssh/ssh-hosts.ts'
 

@@ -4,8 +4,16 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
-import { type BenchContext, type BenchRow, cacheFolder, interleave, median, type Round, relativeSpread } from 'tutti/bench'
-import { fabricRequirements, mpirunFlags } from 'tutti/fabric'
+import {
+  type BenchContext,
+  type BenchRow,
+  cacheFolder,
+  interleave,
+  median,
+  type Round,
+  relativeSpread,
+} from '../../dist/experiments/bench/bench.js'
+import { fabricRequirements, mpirunFlags } from '../../dist/fabric/index.js'
 import { run as hostRows } from './hosts.ts'
 
 const execute = promisify(execFile)

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import * as ours from 'tutti'
-import { type BenchContext, type BenchRow, interleave } from 'tutti/bench'
+import { type BenchContext, type BenchRow, interleave } from '../../dist/experiments/bench/bench.js'
 
 // The first release does not turn off telemetry itself.
 process.env.ORT_DISABLE_TELEMETRY = '1'

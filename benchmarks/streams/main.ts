@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { data, stream, type StreamSpec } from 'tutti'
-import { type BenchContext, type BenchRow, interleave, PythonPeer } from 'tutti/bench'
+import { type BenchContext, type BenchRow, interleave, PythonPeer } from '../../dist/experiments/bench/bench.js'
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen

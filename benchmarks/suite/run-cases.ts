@@ -1,7 +1,7 @@
 /** Runs cases of the suite for the benchmarks that it has replaced. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { type BenchContext, cacheFolder } from 'tutti/bench'
+import { type BenchContext, cacheFolder } from '../../dist/experiments/bench/bench.js'
 import { type CompareCase, distinct, groupCases, Results, runComparison, seeded } from '../../dist/experiments/suite/for-scripts.js'
 
 /** Runs each case with the seeds 1 to `numSeeds`. The records stay in the cache until all have ended, so that the next call resumes. */

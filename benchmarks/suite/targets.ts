@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util'
 import { data, workloads } from 'tutti'
 import { largerSizes } from '../../dist/experiments/suite/for-scripts.js'
 import { writeDataset } from '../classical/rows.ts'
+import { registry } from '../../src/data/registry/registry.ts'
 
 const script = fileURLToPath(new URL('./peers/targets.py', import.meta.url))
 const python = (...args: string[]): string =>
@@ -25,7 +26,7 @@ for (const id of positionals.length > 0 ? positionals : allIds()) {
   const { testRows: _, ...options } = workload.dataOptions
   const rows = values.larger ? largerSizes[id]?.rows : undefined
   // A workload is scored on 5,000 test rows of a generator, and on all test rows of a file.
-  const isGenerated = data.registry[workload.data].kind === 'generated'
+  const isGenerated = registry[workload.data].kind === 'generated'
   const folder = mkdtempSync(join(tmpdir(), 'tutti-targets-'))
   try {
     writeDataset(await data.load(workload.data, { ...options, ...(rows && { rows }), ...(isGenerated && { testRows: 5000 }) }), folder)

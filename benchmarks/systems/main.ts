@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { data, nn, optim, train } from 'tutti'
-import { type BenchContext, type BenchRow, interleave, PythonPeer } from 'tutti/bench'
-import { systems } from 'tutti/systems'
+import { type BenchContext, type BenchRow, interleave, PythonPeer } from '../../dist/experiments/bench/bench.js'
+import { systems } from '../../dist/systems/index.js'
 
 const install = 'pip install torch==2.13.0 numpy'
 const fabrics = { '2 threads': 'threads', '2 MPI processes': 'mpi' } as const

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { data, type Dataset } from 'tutti'
-import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from 'tutti/bench'
+import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { translation } from './translation.ts'
+import { widthOf } from '../../src/data/sparse.ts'
 
 /** A file. `values` is the column of a regression target that is not the last column. */
 interface Table {
@@ -102,7 +103,7 @@ function plain(rows: Dataset): { readonly x: number[]; readonly y: number[] } {
   const y = Array.from(rows.target!.values)
   const sparse = data.sparseOf(rows.features)
   if (!sparse) return { x: Array.from(rows.features.values), y }
-  const width = data.widthOf(rows)
+  const width = widthOf(rows)
   const x = new Array<number>(rows.rows * width).fill(0)
   for (let row = 0; row < rows.rows; row++)
     for (let at = sparse.starts[row]!; at < sparse.starts[row + 1]!; at++) x[row * width + sparse.columns[at]!] = sparse.values[at]!

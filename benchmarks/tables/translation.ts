@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { data } from 'tutti'
-import type { BenchContext, BenchRow } from 'tutti/bench'
+import type { BenchContext, BenchRow } from '../../dist/experiments/bench/bench.js'
 import { readLines } from '../../src/data/corpora/read-content.ts'
+import { whereIs } from '../../dist/data/registry/load.js'
 
 const workload = 'transformer-seq2seq/multi30k'
 
@@ -24,7 +24,7 @@ export async function translation({ dir, quick, signal, log }: BenchContext): Pr
   try {
     // This run also fetches the files.
     const peer = await train('built-in', '--workload', workload, '--rows', `${rows}`)
-    const { paths } = await data.whereIs('multi30k')
+    const { paths } = await whereIs('multi30k')
     const [en = [], de = [], testEn = [], testDe = []] = await Promise.all(paths.map((path) => readLines(path!, {})))
     const lines = [...csvLines(en.slice(0, rows), de), ...csvLines(testEn, testDe)]
     const file = join(folder, 'sentences.csv')

@@ -6,6 +6,7 @@ import { bertConfig, llamaConfig } from '../../benchmarks/gpu/files/model-config
 import { below, type Rng, seeded, skewedBelow } from '../../benchmarks/gpu/files/random.ts'
 import { randomText } from '../../benchmarks/gpu/files/words.ts'
 import { writeModel } from '../../benchmarks/gpu/files/write-model.ts'
+import { whereIs } from '../../dist/data/registry/load.js'
 
 /** This share of the labels is random, so the loss of a good model stays far from 0. */
 const wrongLabels = 0.3
@@ -54,7 +55,7 @@ const standIns: Readonly<Partial<Record<string, (rows: number, rng: Rng) => Data
 /** Rows in the form of a published dataset that this machine lacks. Undefined if the dataset itself can be used. */
 export async function standInFor(id: string): Promise<(() => Dataset) | undefined> {
   const make = standIns[id]
-  if (make === undefined || (await data.whereIs(id as data.DatasetId)).found) return undefined
+  if (make === undefined || (await whereIs(id as data.DatasetId)).found) return undefined
   return () => ({ ...make(4000, seeded(1)), test: make(1000, seeded(2)) })
 }
 

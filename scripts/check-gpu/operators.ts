@@ -1,5 +1,5 @@
 /** Compares operators and their gradients on a device with the float64 reference: `node operators.ts PRECISION PART PARTS`. It prints JSON. */
-import { bindBatch, grad, GraphBuilder, ops, type Value } from 'tutti/graph'
+import { bindBatch, grad, GraphBuilder, ops, type Value } from '../../dist/nn/graph/index.js'
 import { seeded } from '../../benchmarks/gpu/files/random.ts'
 import { DeviceProgram, emptyArrays, evaluate, interfaceOf, Mirror, openDevice } from '../../dist/nn/runtime/device/for-scripts.js'
 import { type Case, use } from '../../tests/operator-cases/case.ts'

@@ -1,5 +1,5 @@
 /**
- * Datasets: read files, generate problems, load by name, split, partition and shuffle. The package exports this module as `data`:
+ * Read files, generate problems, load datasets by name, and split them. The package exports this module as `data`:
  *
  * ```ts
  * const mnist = await data.load('mnist')
@@ -11,43 +11,35 @@ export type { Dataset, DatasetSource, FeatureDType, RowOrder, TargetDType, Tenso
 export type { DataProgress, ReadContext } from './read-context.ts'
 
 export * from './loaders.ts'
-export { type LoadArguments, type LoadOptions, whereIs } from './registry/load.ts'
-export { type DatasetId, datasetIds, registry, type RegistryRow } from './registry/registry.ts'
-export { resolveSource } from './registry/resolve-source.ts'
+export type { LoadArguments, LoadOptions } from './registry/load.ts'
+export type { DatasetId } from './registry/registry.ts'
 
 export { readCollection } from './media/read-collection.ts'
 export type { ReadFileOptions } from './readers/read-file.ts'
 export type { BasketFileOptions } from './readers/read-baskets.ts'
-export { type ReaderId, readers } from './readers/index.ts'
+export type { ReaderId } from './readers/index.ts'
 export type { CifarOptions } from './readers/cifar.ts'
 export type { CorpusOptions } from './corpora/corpus.ts'
 export type { CsvOptions } from './readers/csv-options.ts'
 export type { TableOptions } from './readers/table-options.ts'
 export type { IdxOptions } from './readers/idx.ts'
 export type { LibsvmOptions } from './readers/libsvm.ts'
-export type { Reader, ReadOptions } from './readers/reader.ts'
+export type { ReadOptions } from './readers/reader.ts'
 
 export { type ArraysOptions, fromArrays } from './convert/from-arrays.ts'
-export { fromBaskets } from './convert/from-baskets.ts'
 export { fromRecords } from './convert/from-records.ts'
 export { fromSparse, type SparseOptions } from './convert/from-sparse.ts'
 export type { IterableOptions, RowBatch } from './convert/from-async-iterable.ts'
 
 export type { GenerateOptions } from './generators/generate.ts'
-export { type GeneratorId, generators } from './generators/index.ts'
-export { blobCenters } from './generators/blobs.ts'
-export { linearCoefficients } from './generators/linear.ts'
+export type { GeneratorId } from './generators/index.ts'
 
 export { split, type SplitOptions } from './rows/split.ts'
 export { blocks, type BlocksOptions } from './rows/blocks.ts'
 export { type WindowOptions, type Windows, windows } from './series/windows.ts'
 export { take } from './rows/take.ts'
 export { labelledRows } from './rows/unlabelled.ts'
-export { sparseOf, type SparseRows, widthOf } from './sparse.ts'
-export { fillers, imputeMean } from './impute-mean.ts'
-export { columnMoments, type ColumnMoments, standardise } from './standardise.ts'
-
-export { partition, partitionColumns, type Partition, type PartitionOptions } from './rows/partition.ts'
-export { epochOrder } from './rows/order.ts'
-export { type Batch, type BatchCursor, Batches, type BatchOptions } from './rows/batches.ts'
-export { hashDataset } from './hash.ts'
+export { sparseOf, type SparseRows } from './sparse.ts'
+export { imputeMean } from './impute-mean.ts'
+export { type ColumnMoments, standardise } from './standardise.ts'
+export type { PartitionOptions } from './rows/partition.ts'

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ConfigError, TuttiError } from '../base/errors.ts'
 import { shown } from '../base/option-checks.ts'
 import type { FitOptions, Plan } from './estimator.ts'
-import { type AnySystem, systems } from '../systems/index.ts'
+import { systems } from '../systems/index.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { requireFinite } from '../data/require-finite.ts'
@@ -12,6 +12,7 @@ import { requireLabels } from '../data/rows/unlabelled.ts'
 import { permutation } from '../base/rng.ts'
 import { warn } from '../base/warn.ts'
 import type { FitSpec } from '../run/fit.ts'
+import type { AnySystem } from '../systems/define.ts'
 
 type Options = Readonly<Record<string, unknown>>
 

@@ -1,5 +1,6 @@
 /** The estimators by id, for `tutti fit --estimator ID` and for loading saved files. To register a new estimator, add one row. */
 import * as preprocessing from '../data/preprocessing/index.ts'
+import { Transformer } from '../data/preprocessing/transformer.ts'
 import * as builtIn from './built-in.ts'
 import type { Estimator } from './estimator.ts'
 import type { Rows, Task } from './matrix.ts'
@@ -63,7 +64,7 @@ const withoutId: readonly (new (options: never) => object)[] = [
 
 const offered = Object.values(estimators).flatMap((row) => Object.values(row))
 const transformers = Object.values<{ readonly name: string; readonly prototype?: unknown }>(preprocessing).filter(
-  ({ prototype }) => prototype instanceof preprocessing.Transformer,
+  ({ prototype }) => prototype instanceof Transformer,
 )
 
 /** The classes that saved files and recipes may name. */

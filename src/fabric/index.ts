@@ -17,7 +17,6 @@ export type {
   TrafficCounters,
   WaitOptions,
 } from './communicator.ts'
-export { allReduceAlgorithms, blockRange } from './communicator.ts'
 export type {
   FabricName,
   FaultSpec,
@@ -34,7 +33,6 @@ export type {
   Stall,
   Transfer,
 } from './launch.ts'
-export { fabricNames } from './launch.ts'
 export { launch } from './launchers/index.ts'
 export { type MpirunFlags, mpirunFlags } from './mpi/mpirun-flags.ts'
 export { type FabricRequirements, fabricRequirements } from './requirements.ts'

@@ -3,13 +3,17 @@ import { describe, expect, test } from 'vitest'
 import { GraphBuilder } from './graph/builder.ts'
 import { elementsPerSample, gradientPrefix, sameShape } from './graph/graph.ts'
 import * as nn from './index.ts'
-import { inputType } from './model.ts'
+import { inputType, Model } from './model.ts'
+import { parameterLength } from './parameter.ts'
+import { initialise } from './initialise.ts'
+import { Predictor } from './predictor.ts'
+import { trainingGraph } from './training-graph.ts'
 
 const read = (file: string) => nn.importOnnx(readFileSync(new URL(`../../tests/golden/onnx-${file}.onnx`, import.meta.url)))
 
-function weighted(model: nn.Model): nn.Weighted {
-  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-  nn.initialise(model.parameters, 3, values)
+function weighted(model: Model): nn.Weighted {
+  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+  initialise(model.parameters, 3, values)
   return { model, values }
 }
 
@@ -22,7 +26,7 @@ async function outputs({ model, values }: nn.Weighted): Promise<number[]> {
       dtype === 'int32' ? Int32Array.from({ length }, (_, i) => 1 + (i % 4)) : Float32Array.from({ length }, (_, i) => Math.sin(i)),
     ]
   })
-  await using predictor = await nn.Predictor.open(model, values, { batchSize: 2 })
+  await using predictor = await Predictor.open(model, values, { batchSize: 2 })
   return [...(await predictor.predict(Object.fromEntries(rows))).values]
 }
 
@@ -34,16 +38,16 @@ function moved({ model, values }: nn.Weighted): nn.Weighted {
   return { model, values: Object.fromEntries(Object.entries(values).map(([name, array]) => [name, move(name, array)])) }
 }
 
-const trained = (model: nn.Model) => model.parameters.filter(({ update }) => update !== 'nothing').map(({ name }) => name)
+const trained = (model: Model) => model.parameters.filter(({ update }) => update !== 'nothing').map(({ name }) => name)
 
 /** An autoencoder that reads one weight as `[in, out]` and then as `[out, in]`. */
-function bothLayouts(): nn.Model {
+function bothLayouts(): Model {
   const builder = new GraphBuilder()
   const [x, w] = [builder.input('x', ['batch', 7], 'float32'), builder.input('param:w', [7, 5], 'float32')]
   const code = builder.add('tanh', [builder.add('matmul', [x, w], { transposeA: false, transposeB: false }, 'in')], {}, 'in')
   builder.output('output', builder.add('matmul', [code, w], { transposeA: false, transposeB: true }, 'out'))
   const parameters = [{ name: 'w', shape: [7, 5], init: nn.init.normal(0.3), decay: true }]
-  return new nn.Model({ name: 'both', inputs: { x: [7] }, graph: builder.build(), parameters })
+  return new Model({ name: 'both', inputs: { x: [7] }, graph: builder.build(), parameters })
 }
 
 const tied = nn.model('tied', { tokens: { shape: [3], dtype: 'int32' } }, ({ tokens }) => {
@@ -87,7 +91,7 @@ describe.each(Object.entries(cases))('adapters on %s', (_, make) => {
 describe('adapt', () => {
   test('computes gradients only for the adapters, and none of the size of a weight', () => {
     const { model } = nn.adapt(weighted(convolutions), { rank: 2, layers: ['strided', 'grouped', 'last'] })
-    const graph = nn.trainingGraph(model, 'cross-entropy')
+    const graph = trainingGraph(model, 'cross-entropy')
     const adapters = ['strided', 'grouped', 'last'].flatMap((layer) => [`${layer}.adapter.up`, `${layer}.adapter.down`])
     expect(graph.outputs.map(({ name }) => name)).toEqual(['loss', ...adapters.map((name) => gradientPrefix + name)])
     const weights = convolutions.parameters.filter(({ shape }) => shape.length > 1)
@@ -132,7 +136,7 @@ describe('adapt', () => {
 
   test('trains less than a 25th of ResNet-18 at rank 8', () => {
     const { model } = nn.adapt({ model: nn.resnet(18), values: {} }, { rank: 8 })
-    const count = model.parameters.reduce((sum, spec) => sum + (spec.update === 'nothing' ? 0 : nn.parameterLength(spec)), 0)
+    const count = model.parameters.reduce((sum, spec) => sum + (spec.update === 'nothing' ? 0 : parameterLength(spec)), 0)
     expect(25 * count).toBeLessThan(nn.resnet(18).numParameters)
   })
 

@@ -8,6 +8,7 @@ import { evaluate } from './runtime/reference.ts'
 import { usesBatchStatistics } from './batch-norm-form.ts'
 import * as nn from './index.ts'
 import { modelFromJSON } from './model.ts'
+import { trainingGraph, inferenceGraph } from './training-graph.ts'
 
 /** A small residual network. It uses a normalised value twice, and normalises both images and rows. */
 const model = nn.model('normalised', { image: [2, 4, 4] }, ({ image }) => {
@@ -31,7 +32,7 @@ const run = (graph: Graph, batchSize: number, inputs: Record<string, Float64Arra
   evaluate(bindBatch(graph, batchSize), inputs)
 
 describe('batch norm in training', () => {
-  const graph = nn.trainingGraph(model, 'cross-entropy')
+  const graph = trainingGraph(model, 'cross-entropy')
 
   test('has an output for every running statistic, and marks these parameters as statistics', () => {
     expect(graph.outputs.map(({ name }) => name).sort()).toEqual(['loss', ...model.parameters.map(({ name }) => `gradient:${name}`)].sort())
@@ -67,7 +68,7 @@ describe('batch norm in training', () => {
       const both = await Promise.all(
         (['onnxruntime', 'reference'] as const).map(async (driver) => {
           expect(driverNames).toContain(driver)
-          const training = nn.trainingGraph(each, 'cross-entropy')
+          const training = trainingGraph(each, 'cross-entropy')
           await using executable = await compile(training, { batchSize: 3, driver })
           const values = feeds(training, 3)
           const arrays = Object.fromEntries(
@@ -81,7 +82,7 @@ describe('batch norm in training', () => {
           return arrays
         }),
       )
-      for (const { name } of nn.trainingGraph(each, 'cross-entropy').outputs) {
+      for (const { name } of trainingGraph(each, 'cross-entropy').outputs) {
         const [ours, expected] = both.map((arrays) => Array.from(arrays[name] as NumericArray)) as [number[], number[]]
         for (const [i, value] of expected.entries()) expect(ours[i], `${each.name} ${name}[${i}]`).toBeCloseTo(value, 4)
       }
@@ -138,7 +139,7 @@ describe('batch norm in training', () => {
       const h = nn.batchNorm(nn.conv2d(image, 2, 1, { name: 'c' }), { name: 'b' })
       return h.builder.add('reshape', [h.builder.add('transpose', [h], { permutation: [0, 2, 3, 1] })], { shape: ['batch*4', 2] })
     })
-    const training = nn.trainingGraph(pixels, 'cross-entropy')
+    const training = trainingGraph(pixels, 'cross-entropy')
     const inputs = feeds(training, 2, { weight: [1, 1], target: [0, -1, 1, -1, -1, -1, 1, 0], divisor: [8] })
     const some = run(training, 2, inputs)['gradient:b.running_mean'] as Float64Array
     const all = run(training, 2, { ...inputs, target: new Float64Array(8) })['gradient:b.running_mean'] as Float64Array
@@ -149,7 +150,7 @@ describe('batch norm in training', () => {
 
 describe('batch norm in evaluation', () => {
   test('uses the running statistics, so rows are independent', () => {
-    const graph = nn.inferenceGraph(model)
+    const graph = inferenceGraph(model)
     const both = run(graph, 2, feeds(graph, 2, Object.fromEntries(['b1', 'b2', 'b3'].map((b) => [`param:${b}.running_var`, [1, 2, 0.5]]))))
     const inputs = feeds(graph, 2, Object.fromEntries(['b1', 'b2', 'b3'].map((b) => [`param:${b}.running_var`, [1, 2, 0.5]])))
     const alone = run(graph, 1, { ...inputs, image: (inputs.image as Float64Array).slice(32) })
@@ -164,7 +165,7 @@ describe('batch norm in evaluation', () => {
     })
     expect(usesBatchStatistics(model)).toBe(true)
     expect(usesBatchStatistics(frozen)).toBe(false)
-    const graph = nn.trainingGraph(frozen, 'cross-entropy')
+    const graph = trainingGraph(frozen, 'cross-entropy')
     expect(graph.nodes.map(({ op }) => op)).toContain('batchNorm')
     expect(graph.outputs.map(({ name }) => name)).not.toContain('gradient:b1.running_mean')
   })

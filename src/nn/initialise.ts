@@ -4,7 +4,7 @@ import { drawNormals, drawUniforms } from './draw-weights.ts'
 import { fans, parameterLength, type ParameterSpec } from './parameter.ts'
 
 /** The random number stream for initial parameters. */
-export const initialisationStream = 10
+const initialisationStream = 10
 
 /**
  * Writes the initial values of all parameters. Element j of parameter i depends only on (seed, i, j), so all workers with the same seed get

@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import * as nn from './index.ts'
+import { modelFromJSON } from './model.ts'
 
 describe('nn.model', () => {
   test('LeNet-5 has 61,706 parameters in ten tensors, in the order of its layers', () => {
@@ -62,12 +63,12 @@ describe('nn.model', () => {
 
   test('survives a JSON round trip', () => {
     const lenet = nn.lenet5()
-    const copy = nn.modelFromJSON(JSON.parse(JSON.stringify(lenet)))
+    const copy = modelFromJSON(JSON.parse(JSON.stringify(lenet)))
     expect(copy.toJSON()).toEqual(lenet.toJSON())
     expect(copy.summary()).toBe(lenet.summary())
-    expect(() => nn.modelFromJSON({ ...lenet.toJSON(), version: 2 as 1 })).toThrow(ConfigError)
+    expect(() => modelFromJSON({ ...lenet.toJSON(), version: 2 as 1 })).toThrow(ConfigError)
     const { nodes, ...rest } = lenet.graph
-    expect(() => nn.modelFromJSON({ ...lenet.toJSON(), graph: { ...rest, nodes: nodes.toReversed() } })).toThrow(/defined before/)
+    expect(() => modelFromJSON({ ...lenet.toJSON(), graph: { ...rest, nodes: nodes.toReversed() } })).toThrow(/defined before/)
   })
 
   test('is typed from the input shapes', () => {

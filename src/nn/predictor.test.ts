@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import * as nn from './index.ts'
+import { Predictor } from './predictor.ts'
 
 const model = nn.model('two', { x: [3] }, ({ x }) => nn.dense(nn.dropout(x, 0.5), 2, { name: 'd' }))
 const values = { 'd.weight': Float32Array.of(1, 2, 3, -1, 0, 1), 'd.bias': Float32Array.of(0.5, -0.5) }
@@ -9,7 +10,7 @@ const answers = [1.5, -1.5, 2.5, -0.5, 3.5, 0.5, 6.5, -0.5, 12.5, -0.5]
 
 describe('Predictor', () => {
   test.each([1, 2, 5, 64])('gives the same predictions with batch size %i', async (batchSize) => {
-    await using predictor = await nn.Predictor.open(model, values, { batchSize })
+    await using predictor = await Predictor.open(model, values, { batchSize })
     const { shape, values: got } = await predictor.predict(rows)
     expect([shape, predictor.shape]).toEqual([[5, 2], [2]])
     expect([...got]).toEqual(answers)
@@ -18,7 +19,7 @@ describe('Predictor', () => {
   })
 
   test('serves concurrent calls, and close waits for them', async () => {
-    const predictor = await nn.Predictor.open(model, values, { batchSize: 2 })
+    const predictor = await Predictor.open(model, values, { batchSize: 2 })
     const asked = Array.from({ length: 5 }, (_, row) => predictor.predict(rows.subarray(3 * row, 3 * row + 3)))
     await Promise.all([predictor.close(), ...asked])
     const got = await Promise.all(asked)
@@ -29,7 +30,7 @@ describe('Predictor', () => {
     const positions = nn.model('positions', { x: [2, 3] }, ({ x }) =>
       nn.dense(x.builder.add('reshape', [x], { shape: ['batch*2', 3] }), 2, { name: 'd' }),
     )
-    await using predictor = await nn.Predictor.open(positions, values)
+    await using predictor = await Predictor.open(positions, values)
     const { shape, values: got } = await predictor.predict(rows.subarray(0, 6))
     expect([shape, predictor.shape]).toEqual([
       [1, 2, 2],
@@ -39,10 +40,10 @@ describe('Predictor', () => {
   })
 
   test('names the parameter or input that does not fit', async () => {
-    await expect(nn.Predictor.open(model, { 'd.weight': values['d.weight'] })).rejects.toThrow(
+    await expect(Predictor.open(model, { 'd.weight': values['d.weight'] })).rejects.toThrow(
       new ConfigError('predict: the values of d.bias do not fit — expected 2 elements, got none'),
     )
-    await using predictor = await nn.Predictor.open(model, values)
+    await using predictor = await Predictor.open(model, values)
     await expect(predictor.predict([1, 2])).rejects.toThrow(ShapeError)
     await expect(predictor.predict([[1, 2, 3], [1]])).rejects.toThrow('row 1 of predict has the wrong length — expected 3, got 1')
     for (const value of [1e39, -Infinity])
@@ -54,7 +55,7 @@ describe('Predictor', () => {
         /^predict: the rows cannot be read — expected a dataset, a flat array of numbers .* got/,
       )
     }
-    await expect(nn.Predictor.open(model, values, { batchSzie: 2 } as object)).rejects.toThrow(
+    await expect(Predictor.open(model, values, { batchSzie: 2 } as object)).rejects.toThrow(
       'predictor: no option batchSzie — expected batchSize, intraOpThreads, device, precision (did you mean batchSize?)',
     )
     await expect(predictor.predict({ y: [1, 2, 3] })).rejects.toThrow('predict: the inputs do not fit — expected x, got y')

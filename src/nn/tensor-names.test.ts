@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import * as nn from './index.ts'
 import { namedTensors } from './tensor-names.ts'
+import { parameterLength } from './parameter.ts'
 
 const model = nn.model('all', { tokens: { shape: [4], dtype: 'int32' } }, ({ tokens }) => {
   let h = nn.embedding(tokens, 9, 6, { name: 'words' })
@@ -10,7 +11,7 @@ const model = nn.model('all', { tokens: { shape: [4], dtype: 'int32' } }, ({ tok
   return nn.dense(nn.batchNorm(nn.flatten(h), { name: 'bn' }), 2, { name: 'blocks.0.fc' })
 })
 const values = Object.fromEntries(
-  model.parameters.map((spec, n) => [spec.name, Float32Array.from({ length: nn.parameterLength(spec) }, (_, i) => n + i / 64)]),
+  model.parameters.map((spec, n) => [spec.name, Float32Array.from({ length: parameterLength(spec) }, (_, i) => n + i / 64)]),
 )
 
 describe('namedTensors', () => {
@@ -58,7 +59,7 @@ describe('namedTensors', () => {
       parameter('lstm.bias', [8]),
       parameter('fc.1.weight', [2, 2]),
     ]
-    const zeros = Object.fromEntries(parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
+    const zeros = Object.fromEntries(parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
     expect(Object.keys(namedTensors({ parameters }, zeros, 'hugging-face'))).toEqual([
       'lstm.weight_ih_l0',
       'lstm.weight_hh_l0',

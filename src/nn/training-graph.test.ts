@@ -5,6 +5,9 @@ import { elementCount, type Graph } from './graph/graph.ts'
 import { u } from '../base/rng.ts'
 import { evaluate } from './runtime/reference.ts'
 import * as nn from './index.ts'
+import { trainingGraph, inferenceGraph, evaluationGraph } from './training-graph.ts'
+import { maskInputs } from './forms.ts'
+import { lossNames } from './losses.ts'
 
 const withOutputs = (outputs: number) =>
   nn.model('dropped', { x: [5] }, ({ x }) => {
@@ -31,7 +34,7 @@ const rows = { x: [0.1, 0.2, 0.3, 0.4, 0.5, -1, 0, 1, 0, -1, 1, 1, 1, 1, 1], tar
 
 describe('trainingGraph', () => {
   test('has the documented inputs and outputs', () => {
-    const graph = nn.trainingGraph(dropped, 'cross-entropy')
+    const graph = trainingGraph(dropped, 'cross-entropy')
     expect(graph.inputs.map(({ name, shape, dtype }) => `${name} ${dtype}[${shape.join()}]`).sort()).toEqual(
       [
         'x float32[batch,5]',
@@ -46,13 +49,13 @@ describe('trainingGraph', () => {
       ].sort(),
     )
     expect(graph.outputs.map(({ name }) => name)).toEqual(['loss', ...dropped.parameters.map(({ name }) => `gradient:${name}`)])
-    expect(nn.maskInputs(dropped)).toEqual([{ name: 'mask:drop', layer: 'drop', rate: 0.5, shape: ['batch', 6], elementsPerSample: 6 }])
+    expect(maskInputs(dropped)).toEqual([{ name: 'mask:drop', layer: 'drop', rate: 0.5, shape: ['batch', 6], elementsPerSample: 6 }])
     expect(JSON.parse(JSON.stringify(graph))).toEqual(graph)
   })
 
-  test.each(nn.lossNames)('partial sums of unequal micro-batches add up to the full batch: %s', (loss) => {
+  test.each(lossNames)('partial sums of unequal micro-batches add up to the full batch: %s', (loss) => {
     const model = loss === 'binary-cross-entropy' ? withOutputs(1) : dropped
-    const graph = nn.trainingGraph(model, loss)
+    const graph = trainingGraph(model, loss)
     const mask = (n: number) => Array.from({ length: 6 * n }, (_, i) => (i % 2) * 2)
     const target = { 'cross-entropy': rows.target, 'binary-cross-entropy': [1, 0, 1], 'mean-squared-error': [1, 2, 3, 4, 5, 6, 7, 8, 9] }[
       loss
@@ -86,7 +89,7 @@ describe('trainingGraph', () => {
 
   test('counts every position of a sample, and none whose target is -1', () => {
     const model = nn.model('positions', { x: [4, 5] }, ({ x }) => nn.dense(x.builder.add('reshape', [x], { shape: ['batch*4', 5] }), 3))
-    const graph = nn.trainingGraph(model, 'cross-entropy')
+    const graph = trainingGraph(model, 'cross-entropy')
     expect(graph.inputs.find(({ name }) => name === 'target')).toMatchObject({ shape: ['batch', 4], dtype: 'int32' })
     const at = (target: number[], divisor: number) => run(graph, 2, { target, weight: [1, 2], divisor: [divisor] }).loss?.[0] as number
     const single = [0, 1, 2, 3].map((t) => at([-1, -1, -1, -1, -1, -1, -1, -1].with(t, 1), 1))
@@ -103,14 +106,14 @@ describe('trainingGraph', () => {
     const scores = nn.model('scores', { x: [5] }, ({ x }) => nn.dense(x, outputs, { name: 'a' }))
     const shares = nn.model('shares', { x: [5] }, ({ x }) => last(nn.dense(x, outputs, { name: 'a' })))
     const given = { x: rows.x, target: outputs === 1 ? [0, 1, 1] : rows.target }
-    expect(run(nn.trainingGraph(shares, loss), 3, given)).toEqual(run(nn.trainingGraph(scores, loss), 3, given))
-    const [share, score] = [shares, scores].map((model) => run(nn.inferenceGraph(model), 3, given).output)
+    expect(run(trainingGraph(shares, loss), 3, given)).toEqual(run(trainingGraph(scores, loss), 3, given))
+    const [share, score] = [shares, scores].map((model) => run(inferenceGraph(model), 3, given).output)
     expect(share).not.toEqual(score)
   })
 
   test('reads the channels of an image as the classes of its pixels', () => {
     const graphOf = (last: (x: nn.Tensor) => nn.Tensor) =>
-      nn.trainingGraph(
+      trainingGraph(
         nn.model('pixels', { x: [1, 2, 2] }, ({ x }) => last(nn.conv2d(x, 3, 1, { name: 'a' }))),
         'cross-entropy',
       )
@@ -140,15 +143,15 @@ describe('trainingGraph', () => {
   test('rejects a loss that does not fit the output', () => {
     const images = nn.model('images', { x: [1, 4, 4] }, ({ x }) => nn.conv2d(x, 2, 3))
     const single = nn.model('single', { x: [5] }, ({ x }) => nn.mean(nn.dense(x, 3), [1]))
-    expect(() => nn.trainingGraph(single, 'cross-entropy')).toThrow(ShapeError)
-    expect(nn.trainingGraph(images, 'mean-squared-error').outputs).toHaveLength(3)
+    expect(() => trainingGraph(single, 'cross-entropy')).toThrow(ShapeError)
+    expect(trainingGraph(images, 'mean-squared-error').outputs).toHaveLength(3)
   })
 })
 
 describe('evaluationGraph and inferenceGraph', () => {
   test('count correct predictions, sum losses without a divisor, and omit dropout', () => {
-    const evaluation = nn.evaluationGraph(dropped, 'cross-entropy')
-    const inference = nn.inferenceGraph(dropped)
+    const evaluation = evaluationGraph(dropped, 'cross-entropy')
+    const inference = inferenceGraph(dropped)
     expect([...evaluation.nodes, ...inference.nodes].filter(({ op }) => op === 'dropout')).toEqual([])
     expect(evaluation.inputs.map(({ name }) => name)).not.toContain('divisor')
     const parameters = Object.fromEntries(Object.entries(feeds(inference, 3, {})).map(([name, values]) => [name, [...values]]))
@@ -164,6 +167,6 @@ describe('evaluationGraph and inferenceGraph', () => {
     })
     expect(result.loss?.[0]).toBeCloseTo(loss, 12)
     expect(result.tally?.[0]).toBe(correct)
-    expect(nn.evaluationGraph(dropped, 'mean-squared-error').outputs.map(({ name }) => name)).toEqual(['loss'])
+    expect(evaluationGraph(dropped, 'mean-squared-error').outputs.map(({ name }) => name)).toEqual(['loss'])
   })
 })

@@ -1,43 +1,64 @@
-/** What `tutti/systems` exports for writing a system. Add a name only if the manual teaches it, because every release keeps it. */
+/** The entry `tutti/systems`, for writing a system. Add a name only if the manual teaches it, because every release keeps it. */
+
+// Definitions
+export type {
+  AnySystem,
+  DeepDescription,
+  DeepSystem,
+  OptionSpec,
+  OptionSpecs,
+  OptionValues,
+  Recipe,
+  RoleDescription,
+  RoleSystem,
+  StatisticBuildContext,
+  StatisticDescription,
+  StatisticSystem,
+} from './define.ts'
+export { defineInput, defineRoleSystem, defineStatisticSystem, defineSystem, option } from './define.ts'
+export type { RunShape, SystemDescription, SystemMetadata } from './metadata.ts'
+export type { Learner, LearnerContext, LearnerShape, Stage, StatisticLearner } from './statistic-learner.ts'
+export { statisticProgram } from './statistic-program.ts'
+
+// Claims
+export type { Claim, ClaimBench, Finding, Simulated, SimulatedTrial, Trial, Tried } from './claim.ts'
+export { bytesSent, finalScore, learnedDistance } from './claim.ts'
+export { defineClaim } from './define-claim.ts'
 
 // Programs
-export * from '../engine/program/parts.ts'
-export { every, type Instruction, on, type Program, programHash, repeat } from '../engine/program/program.ts'
-export { allReduceOption, chooseAllReduce } from './data-parallel/parts/all-reduce-option.ts'
-export { sendToNeighbours, type Talk, tellNeighbours } from '../engine/program/neighbours.ts'
+export { applyUpdate, averageParameters, combine, computeGradients, pushAndPull, sumCodes, sumGradients } from '../engine/program/parts.ts'
+export { type BuildContext, type Phase, phasedProgram, type TrainingOptions, trainingProgram } from '../engine/program/parts.ts'
+export { every, type Instruction, on, type Program, repeat } from '../engine/program/program.ts'
+export { sendToNeighbours, type Talk } from '../engine/program/neighbours.ts'
 export { type Neighbours, overlay } from '../engine/program/overlay.ts'
 export type { CodecSpec } from '../engine/compression/table.ts'
 
-// Parameters, and models that are split over workers
-export { parameterPrefix } from '../nn/graph/graph.ts'
-export { slotsOf } from '../nn/optimizer-spec.ts'
-export { bucketParameters, layoutParameters, viewsByName } from '../engine/parameters/layout.ts'
-export { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../engine/parameters/lbfgs.ts'
-export { dealTables, denseBucket } from '../engine/sharding/deal-tables.ts'
-export { greedyStagesOf } from '../engine/sharding/greedy-stages.ts'
-export { shardParameters, wholeBucket } from '../engine/sharding/shard-parameters.ts'
-export { splitImages } from '../engine/sharding/spatial-parallel.ts'
-export { type How as StageOptions, passingOn, type Stages, stagesOf } from '../engine/sharding/stages.ts'
-export { oneForwardOneBackward, stageGroup, withReplays } from '../engine/sharding/stream.ts'
-export { onDisk } from '../engine/sharding/tables-on-disk.ts'
-export { sharedLayersProgram, splitLayers } from '../engine/sharding/tensor-parallel.ts'
-
 // Roles and their messages
-export type * from '../engine/roles/role.ts'
+export type {
+  Journal,
+  Judged,
+  Messages,
+  Outcome,
+  Place,
+  Progress,
+  Role,
+  RoleCode,
+  RoleShape,
+  Site,
+  State,
+  Sums,
+  Task,
+} from '../engine/roles/role.ts'
 export { waitFor } from '../engine/roles/role.ts'
-export { finishedTag, type Letter as Message, lostTag, replacedTag } from '../fabric/communicator.ts'
+export { type Letter as Message, replacedTag } from '../fabric/communicator.ts'
 export { defineRecord, type Fields, type RecordOf, type RecordType } from '../engine/roles/records.ts'
 export { defineMessages, type MessageKinds, type Received, type TypedMessages } from '../engine/roles/typed-messages.ts'
-export { runSeconds } from '../engine/job/virtual-costs.ts'
 
 // Patterns of communication between roles
 export { Consensus } from '../engine/roles/consensus.ts'
-export { GridAverage } from '../engine/roles/grid-average.ts'
 export { mapReduce, type MapReduceMaster, type MapReduceOptions } from '../engine/map-reduce/map-reduce.ts'
 export { type JobDescription, type MapReduceJob, mapReduceJob } from '../engine/map-reduce/job.ts'
 export { Pool, type RunTask, runTasks, type Tasks } from '../engine/roles/pool.ts'
-export { Portions } from './data-parallel/parts/portions.ts'
-export { type PortionWork, workOnPortions } from './data-parallel/parts/work-on-portions.ts'
 export { shuffleByKey } from '../engine/roles/shuffle.ts'
 export { type AnswerTask, serveTasks, TaskQueue } from './clustering/parts/task-queue.ts'
 export { type Journey, type Token, token, Tokens } from '../engine/roles/tokens.ts'
@@ -57,53 +78,21 @@ export type {
 // Privacy
 export type { PrivacySpent } from '../engine/records/record.ts'
 export { epsilonOf, noiseFor, type PrivateSteps } from '../engine/privacy/accountant.ts'
-export { answerMaskedSum, collectMaskedSum, receiveMaskedSum, sendMasked } from '../engine/privacy/masked-sum.ts'
-export { type MaskingClient, maskingClient, type MaskingTrust } from '../engine/privacy/masking-client.ts'
-export { maskingStages, mostMaskingClients } from '../engine/privacy/masking.ts'
+export { receiveMaskedSum, sendMasked } from '../engine/privacy/masked-sum.ts'
 export { provenLinks } from '../engine/privacy/proven-links.ts'
-export { secretRng } from '../engine/privacy/secret-rng.ts'
-export { joinSecret, splitSecret } from '../engine/privacy/secret-shares.ts'
 export { type Links, secretSum } from '../engine/privacy/secret-sum.ts'
-export { meetSigners, Signers } from '../engine/privacy/signers.ts'
 
 // Networks in roles
-export { goOn as restoreLearned, learned as learnedState } from '../engine/roles/learned.ts'
 export { layOutLearning, type Learning, learningIn, type LearningMemory, LocalTraining } from '../engine/roles/local-training.ts'
-export {
-  layOutNetwork,
-  Network,
-  networkLayout,
-  type NetworkMemory,
-  type Snapshot,
-  trainedLength,
-  trainedPart,
-} from '../engine/roles/network.ts'
-export { activationNames, perceptron, type PerceptronShape } from '../nn/models/perceptron.ts'
+export { layOutNetwork, Network, type NetworkMemory, type Snapshot } from '../engine/roles/network.ts'
 export * as rl from './reinforcement/parts/index.ts'
 
-// Estimators in roles
-export type { RowNames } from './search/parts/trials.ts'
-export { loadAbove } from './load-above.ts'
-
-// Rows and memory
+// Rows, memory and random numbers
 export { blockRange } from '../base/block-range.ts'
-export { cutRange } from '../data/disk/lazy-tensor.ts'
-export { joined as joinRowNumbers, type RowRange } from '../data/rows/row-numbers.ts'
-export { rowsThatAre, unlabelled } from '../data/rows/unlabelled.ts'
-export { clientRows } from '../engine/roles/client-rows.ts'
-export { type PlacedRows, unitsOf } from '../engine/rows/batch-source.ts'
-export { partsOf, placeOf, visibleRows } from '../engine/rows/row-window.ts'
-export { ShuffledPasses } from '../engine/rows/shuffled-passes.ts'
+export type { RowRange } from '../data/rows/row-numbers.ts'
 export type { Allocate } from '../base/memory/allocate.ts'
 export type { F32, F64, I32, NumericArray, U8 } from '../base/memory/dtype.ts'
-export { requireMemory } from '../base/memory/machine.ts'
-export { Segment } from '../base/memory/segment.ts'
-
-// Numbers
-export { drawnOrder } from '../data/rows/order.ts'
-export { median } from '../base/quantile.ts'
-export { permutation, type Rng, rng, u as uniformAt, word as randomWordAt } from '../base/rng.ts'
-export { upTo } from '../base/up-to.ts'
+export type { Rng } from '../base/rng.ts'
 
 // Errors
 export { AbortError, BackendError, CheckpointError, CollectiveTimeoutError, ConfigError, DataError, DivergedError } from '../base/errors.ts'

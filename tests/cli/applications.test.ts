@@ -9,6 +9,7 @@ import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 import { serve } from './start-server.ts'
+import { parameterLength } from '../../src/nn/parameter.ts'
 
 const folder = tempFolder('applications')
 const at = (name: string): string => join(folder, name)
@@ -69,7 +70,7 @@ describe('collections', slow, () => {
   it("learns transcripts with the user's ONNX file", async () => {
     // The transcripts have the letters a to d.
     const network = nn.model('mine', { x: [20, 32] }, ({ x }) => nn.dense(nn.transpose(x, [0, 2, 1]), 5, { name: 'letters' }))
-    const zeros = network.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))])
+    const zeros = network.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))])
     new TrainedModel(network, Object.fromEntries(zeros)).save(at('mine.onnx'))
     await result('run', '--data', at('words/list.csv'), '--task', 'text', '--model', at('mine.onnx'), '--steps', '3', '--out', at('mine'))
     const { table, values } = loadModel(at('mine'))

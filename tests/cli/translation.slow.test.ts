@@ -5,10 +5,11 @@ import { expect, it } from 'vitest'
 import { readLines } from '../../src/data/corpora/read-content.ts'
 import { runWorkload, workloadData } from '../../dist/experiments/workloads/run.js'
 import type { DeepWorkload } from '../../dist/experiments/workloads/workload.js'
-import { data, metrics, nn, optim, workloads } from '../../dist/index.js'
+import { metrics, nn, optim, workloads } from '../../dist/index.js'
 import { slow } from '../slow.ts'
+import { whereIs } from '../../dist/data/registry/load.js'
 
-const { found, paths } = await data.whereIs('multi30k')
+const { found, paths } = await whereIs('multi30k')
 
 it.skipIf(!found)('records the BLEU score of the translations that it saves', slow, async () => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-translation-'))

@@ -9,9 +9,10 @@ import type { CompareCase, CompareProgress, CompareSpec } from '../../src/experi
 import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
 import { dist } from '../contracts/built.ts'
+import { comparisonSoFar } from '../../src/experiments/compare/compare.ts'
 import { slow } from '../slow.ts'
 
-const { compare, comparisonSoFar, defineSystem, loadSystem, readRun } = (await import(
+const { compare, defineSystem, loadSystem, readRun } = (await import(
   pathToFileURL(join(dist, 'index.js')).href
 )) as typeof import('../../src/index.ts')
 
@@ -270,7 +271,7 @@ if (process.env.TUTTI_CASE) await compare({ workloads: ['ols/linear-small'], wor
     )
     writeFileSync(
       join(file, '..', 'none.mjs'),
-      `import { defineStatisticSystem, systems } from '${entry('systems/index.js')}'
+      `import { defineStatisticSystem, systems } from '${entry('index.js')}'
 export const lloyd = defineStatisticSystem({ id: 'again', fabrics: ['threads'], learner: systems['lin-ols'].learner, module: '${pathToFileURL(file).href}' })
 `,
     )

@@ -4,8 +4,11 @@
  */
 import { describe, expect, it } from 'vitest'
 import { data, type Dataset, nn, optim, summarizeRun, train, TrainedModel, type TrainRun } from '../../dist/index.js'
-import { type AnySystem, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { slowUnless } from '../slow.ts'
+import type { AnySystem } from 'tutti/systems'
+import { parameterLength } from '../../src/nn/parameter.ts'
+import { initialise } from '../../dist/nn/initialise.js'
 
 const classes = ['a', 'b', 'c']
 const target = Int32Array.from({ length: 48 }, (_, row) => row % 3)
@@ -37,8 +40,8 @@ const ofImages = (size: number) =>
   })
 
 function adapted(model: nn.Model): TrainedModel {
-  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-  nn.initialise(model.parameters, 5, values)
+  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+  initialise(model.parameters, 5, values)
   const body = model.name === 'images' ? nn.freeze(model, 'large.*') : model
   const ready = nn.adapt(nn.replaceHead({ model: body, values }, 3), { rank: 2 })
   return new TrainedModel(ready.model, ready.values)

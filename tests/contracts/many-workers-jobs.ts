@@ -1,7 +1,7 @@
 /** For each system, a short job with enough rows, layers, columns or tasks for 32 workers. */
 import type { WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import type { Dataset } from '../../dist/index.js'
-import type { AnySystem } from '../../dist/systems/index.js'
+import type { AnySystem } from 'tutti/systems'
 
 export interface Job extends WorkloadOptions {
   readonly workload: string

@@ -10,11 +10,12 @@ import { upTo } from '../../src/base/up-to.ts'
 import type { RunRecord } from '../../src/engine/records/record.ts'
 import { busiestTraffic } from '../../src/engine/records/summary.ts'
 import { networkProfiles } from '../../src/fabric/link-costs.ts'
-import { type AnySystem, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { type Counts, scalingLimits, usualGrowth } from '../../scripts/scaling-limits.mjs'
 import { hasData } from '../has-data.ts'
 import { countingBuild } from './counting-build.ts'
 import { jobOf } from './many-workers-jobs.ts'
+import type { AnySystem } from 'tutti/systems'
 
 const root = countingBuild()
 afterAll(() => rmSync(root, { recursive: true }))

@@ -8,6 +8,7 @@ import * as tutti from '../../dist/index.js'
 import { tutti as command } from '../cli/run-command.ts'
 import { slow, slowUnless } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { estimators } from '../../dist/estimators/table.js'
 
 const { data, load, loadModel, nn, optim, Pipeline, train } = tutti
 const at = (path: string): string => fileURLToPath(new URL(`../${path}`, import.meta.url))
@@ -59,7 +60,7 @@ describe('estimators', () => {
     ['values', () => new tutti.VotingRegressor(members(Ridge))],
     ['values', () => new tutti.StackingRegressor(members(Ridge))],
   ]
-  const inTable = Object.values(tutti.estimators).flatMap((row) =>
+  const inTable = Object.values(estimators).flatMap((row) =>
     Object.entries(row).map(([task, Made]) => [task as keyof typeof targets, () => new Made() as object] as const),
   )
   const quick = /^(Pipeline|LinearSVC|KNeighborsClassifier|Ridge|GaussianMixture|IsolationForest|PCA)$/

@@ -4,8 +4,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import * as tutti from 'tutti'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { resolveSource } from '../../src/data/registry/resolve-source.ts'
 import { network, records as customers, table } from '../released/programs/runs.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { planLayers } from '../../dist/run/plan/plan-layers.js'
 
 const { data, GaussianNB, LogisticRegression } = tutti
 const folder = tempFolder('options')
@@ -25,7 +27,6 @@ describe('target', () => {
     readCsv: (options) => data.readCsv(csv(), options),
     'readFile of CSV': (options) => data.readFile(csv(), options),
     'readFile of JSON': (options) => data.readFile(put('rows.json', JSON.stringify(records)), options),
-    'a reader': (options) => data.readers.csv.read(csv(), options),
     fromRecords: async (options) => data.fromRecords(records, options),
   }
 
@@ -59,7 +60,7 @@ describe('target', () => {
   it('is stored as label, as earlier releases did, and is found again', async () => {
     const { source } = await data.readCsv(csv(), { target: 'b', header: true })
     expect(JSON.stringify(source?.options)).toMatch(/^\{"label":"b","header":true/)
-    expect((await data.resolveSource(source!)).targetName).toBe('b')
+    expect((await resolveSource(source!)).targetName).toBe('b')
   })
 })
 
@@ -92,7 +93,7 @@ describe('signal', () => {
     fit: (last) => tutti.fit({ system: 'km-lloyd', data: table() }, last),
     runWorkload: (last) => tutti.runWorkload('ols/linear-small', last),
     plan: (last) => tutti.plan({ ...training(), workers: 2 }, last),
-    planLayers: (last) => tutti.planLayers({ ...training(), planner: 'hypar', workers: 2 }, last),
+    planLayers: (last) => planLayers({ ...training(), planner: 'hypar', workers: 2 }, last),
     compare: (last) => tutti.compare({ workloads: ['ols/linear-small'], systems: ['lin-ols'], fabrics: ['threads'] }, last),
     stream: (last) => tutti.stream({ source: released('rows.csv') }, last),
     autofit: (last) => tutti.autofit(table(), last),

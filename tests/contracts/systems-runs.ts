@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { runWhole, type WholeRun, workloadData, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import type { DeepWorkload, Workload } from '../../dist/experiments/workloads/workload.js'
 import { data, type Dataset, nn, type RunOptions, schedule, workloads } from '../../dist/index.js'
-import type { AnySystem } from '../../dist/systems/index.js'
 import { hasData } from '../has-data.ts'
+import type { AnySystem } from 'tutti/systems'
 
 /** A small version of a workload, enough to show whether a system works. */
 export interface Small {

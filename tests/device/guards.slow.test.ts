@@ -21,6 +21,7 @@ import { standInDriver } from '../install/stand-in-nvidia.ts'
 import { run } from '../systems/small-run.ts'
 import { workingFolder } from '../working-folder.ts'
 import { failingPlugin, standInPlugin } from './stand-in-plugin.ts'
+import { modelFromJSON } from '../../src/nn/model.ts'
 
 const home = workingFolder('device-guards')
 const rows = Array.from({ length: 40 }, (_, row) => `${row % 7},${row % 3},${row % 2 ? 'a' : 'b'}`)
@@ -103,7 +104,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   it('a deep network passes, although it amplifies rounding beyond the limit', async () => {
     const { summary } = await run({
       ...onDevice,
-      model: nn.modelFromJSON(deepNetwork().toJSON()),
+      model: modelFromJSON(deepNetwork().toJSON()),
       precision: 'bfloat16',
       until: { steps: 1 },
     })

@@ -13,7 +13,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { trainSpec } from '../../dist/experiments/workloads/run.js'
-import { data, readRun, type RunOptions, type RunRecord, type TuttiError, workloads } from '../../dist/index.js'
+import { type data, readRun, type RunOptions, type RunRecord, type TuttiError, workloads } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
 import { rowsOf, smallOf } from '../contracts/systems-runs.ts'
 import { hasData } from '../has-data.ts'
@@ -21,6 +21,7 @@ import { slow } from '../slow.ts'
 import { type Block, blocksOf, pages } from './pages.ts'
 import { giveNames } from './reader.ts'
 import { enterSandbox, withTinyModels } from './sandbox.ts'
+import { whereIs } from '../../dist/data/registry/load.js'
 
 let folder: string
 beforeAll(async () => {
@@ -54,7 +55,7 @@ function moduleOf({ code, note }: Block): string {
 const listed = [
   ...new Set(examples.flatMap(({ code }) => Array.from(code.matchAll(/data\.load\('([\w-]+)'/g), ([, id]) => id as data.DatasetId))),
 ]
-const missing = (await Promise.all(listed.map(async (id) => ({ id, ...(await data.whereIs(id)) })))).filter(({ found }) => !found)
+const missing = (await Promise.all(listed.map(async (id) => ({ id, ...(await whereIs(id)) })))).filter(({ found }) => !found)
 
 describe('code of the manual', () => {
   const runs = async (block: (typeof examples)[number]): Promise<void> => {

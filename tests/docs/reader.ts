@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import * as estimators from '../../dist/estimators/index.js'
 import * as tutti from '../../dist/index.js'
-import * as systems from '../../dist/systems/index.js'
+import * as systems from 'tutti/systems'
 import { formClinics, RunningSites } from '../sites/clinics.ts'
 
 const { data, HistGradientBoostingClassifier, nn, optim, Pipeline } = tutti

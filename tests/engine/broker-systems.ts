@@ -1,5 +1,6 @@
 /** Copies of built-in systems of every kind, with a broker to which they never connect. */
-import { type AnySystem, findSystem, option } from 'tutti/systems'
+import { type AnySystem, option } from 'tutti/systems'
+import { findSystem } from '../../dist/systems/index.js'
 
 function withBroker(id: string): AnySystem {
   const system = findSystem(id)

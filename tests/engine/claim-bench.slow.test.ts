@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { measureClaims } from '../../dist/experiments/measure-claims.js'
-import { bytesSent, defineClaim, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { hasData } from '../has-data.ts'
+import { bytesSent, defineClaim } from 'tutti/systems'
 
 async function check(workload: string, isCounted: boolean) {
   const claim = defineClaim({

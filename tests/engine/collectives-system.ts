@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert'
-import { defineRoleSystem } from '../../dist/systems/index.js'
+import { defineRoleSystem } from 'tutti/systems'
 
 /** The last blocks do not fit into the staging buffer. */
 const cases = [

@@ -1,6 +1,6 @@
 /** The first task of the companion blocks its thread until the other workers have run all other tasks. */
 import { existsSync, writeFileSync } from 'node:fs'
-import { defineInput, defineRoleSystem, Pool, runTasks } from '../../dist/systems/index.js'
+import { defineInput, defineRoleSystem, Pool, runTasks } from 'tutti/systems'
 
 export const numTasks = 20
 

@@ -1,4 +1,4 @@
-import { defineRoleSystem, option } from '../../dist/systems/index.js'
+import { defineRoleSystem, option } from 'tutti/systems'
 
 /** Counts to three and then finishes, however many steps it is given. */
 export default defineRoleSystem({

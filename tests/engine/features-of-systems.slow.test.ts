@@ -2,9 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { TrainRun } from '../../dist/index.js'
-import { resolveOptions, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { features, networkFor, refusedFile, spreadSystems, trainWith } from '../../scripts/features.mjs'
 import { distance } from '../systems/small-run.ts'
+import { resolveOptions } from '../../dist/systems/define.js'
 
 const taken = new Set<string>()
 /** The runs on one worker, which many systems are compared with. */

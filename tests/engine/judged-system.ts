@@ -1,4 +1,4 @@
-import { defineRoleSystem } from '../../dist/systems/index.js'
+import { defineRoleSystem } from 'tutti/systems'
 
 /** Learns nothing. Rank 0 reports a score that rises by 0.1 in every step. */
 export default defineRoleSystem({

@@ -1,5 +1,5 @@
 import { rng } from '../../dist/base/rng.js'
-import { defineRoleSystem } from '../../dist/systems/index.js'
+import { defineRoleSystem } from 'tutti/systems'
 
 const rounds = 150
 

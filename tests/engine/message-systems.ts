@@ -1,5 +1,5 @@
 /** Small systems that use typed messages, and the parts that are built on them. */
-import * as systems from '../../dist/systems/index.js'
+import * as systems from 'tutti/systems'
 
 const { defineMessages, defineRecord, defineRoleSystem, option } = systems
 const common = { module: import.meta.url, rows: 'none', metric: { name: 'done', better: 'higher' } } as const

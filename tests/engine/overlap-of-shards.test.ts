@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest'
 import { data, nn } from '../../dist/index.js'
-import { defineSystem, type ProgramSystem, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { withReplaced } from '../../src/engine/program/program.ts'
 import { slow } from '../slow.ts'
 import { distance, run } from '../systems/small-run.ts'
+import { defineSystem } from 'tutti/systems'
+import type { ProgramSystem } from '../../src/systems/define.ts'
 
 it('the service thread sums the right bucket if the workers hold different layers', slow, async () => {
   const system = defineSystem({

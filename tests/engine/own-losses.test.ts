@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, loadModel, nn, optim, train, type TrainRun, type TrainSpec } from '../../dist/index.js'
-import { type AnySystem, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { slow, slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import type { AnySystem } from 'tutti/systems'
 
 const home = tempFolder('own-losses')
 const golden = (file: string): string => new URL(`../golden/own-losses/${file}`, import.meta.url).pathname

@@ -6,6 +6,12 @@ import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { rankModule } from '../../dist/run/launch/rank-module.js'
 import { compare, data, fit as learn, loadSystem } from '../../dist/index.js'
+import gradientDescent from '../../examples/my-statistic.ts'
+import { runCommand } from '../cli/start-command.ts'
+import { hasMpi } from '../contracts/built.ts'
+import { run } from '../systems/small-run.ts'
+import { useOwnProcesses } from '../own-processes.ts'
+import { slow, slowExcept } from '../slow.ts'
 import {
   computeGradients,
   defineStatisticSystem,
@@ -13,13 +19,7 @@ import {
   type StatisticSystem,
   statisticProgram,
   trainingProgram,
-} from '../../dist/systems/index.js'
-import gradientDescent from '../../examples/my-statistic.ts'
-import { runCommand } from '../cli/start-command.ts'
-import { hasMpi } from '../contracts/built.ts'
-import { run } from '../systems/small-run.ts'
-import { useOwnProcesses } from '../own-processes.ts'
-import { slow, slowExcept } from '../slow.ts'
+} from 'tutti/systems'
 
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
 const rows = await data.load('linear', { rows: 2000, testRows: 0, dims: 6 })
@@ -46,7 +46,7 @@ const counting = (id: string) => `{
 }`
 const system = (exports: string, name = 'counts.mjs'): string => {
   const path = join(folder(), name)
-  const entry = new URL('../../dist/systems/index.js', import.meta.url).href
+  const entry = new URL('../../dist/systems/building-blocks.js', import.meta.url).href
   writeFileSync(path, `import { defineStatisticSystem } from '${entry}'\n${exports}\n`)
   return path
 }

@@ -1,5 +1,5 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
-import { defineRoleSystem, option, Pool, runTasks } from '../../dist/systems/index.js'
+import { defineRoleSystem, option, Pool, runTasks } from 'tutti/systems'
 
 /** How often each task was run, over all runs that wrote to this file. */
 export function runsIn(log: string): number[] {

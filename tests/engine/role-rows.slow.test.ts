@@ -1,11 +1,11 @@
 /** Rows on a single worker, by column, and from an endless source. */
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, type FitSpec, nn, optim, train } from '../../dist/index.js'
-import { defineRoleSystem } from '../../dist/systems/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { resultOf } from './message-systems.ts'
 import { byColumns, ownSource, single, streaming } from './row-systems.ts'
 import { slowExcept } from '../slow.ts'
+import { defineRoleSystem } from 'tutti/systems'
 
 const options = { testRows: 0, dims: 3 }
 const [short, long] = [await data.load('linear', { ...options, rows: 4 }), await data.load('linear', { ...options, rows: 2000 })]

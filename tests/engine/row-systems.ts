@@ -1,6 +1,6 @@
 /** Small systems that report which rows they are given. */
-import { defineRoleSystem, option, waitFor } from '../../dist/systems/index.js'
 import { gathered } from './message-systems.ts'
+import { defineRoleSystem, option, waitFor } from 'tutti/systems'
 
 const common = { module: import.meta.url, metric: { name: 'done', better: 'higher' } } as const
 

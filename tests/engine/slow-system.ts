@@ -1,5 +1,6 @@
 import { cpuSeconds } from '../../dist/base/cpu-clock.js'
-import { defineRoleSystem, lostTag, option } from '../../dist/systems/index.js'
+import { defineRoleSystem, option } from 'tutti/systems'
+import { lostTag } from '../../src/fabric/communicator.ts'
 
 /**
  * Rank 1 computes for `ms` in every step, and the others do not. Everybody writes to rank 0, which notes who was first. No role states what its computing costs.

@@ -33,7 +33,7 @@ function handWritten(exchanges: string, local: string) {
   const file = join(folder(), 'hand-written.mjs')
   writeFileSync(
     file,
-    `import { defineStatisticSystem, every, on, repeat } from '${new URL('../../dist/systems/index.js', import.meta.url).href}'
+    `import { defineStatisticSystem, every, on, repeat } from '${new URL('../../dist/systems/building-blocks.js', import.meta.url).href}'
 const call = (method) => ({ do: 'call', method, stage: 'body' })
 const sum = { do: 'allReduce', buffer: 'statistic', algorithm: 'ring' }
 const step = [call('localStat'), ${exchanges}, call('nextState'), { do: 'report' }, every(3, { do: 'evaluate', of: 'learner' })]

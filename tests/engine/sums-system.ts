@@ -1,4 +1,4 @@
-import { defineRoleSystem } from '../../dist/systems/index.js'
+import { defineRoleSystem } from 'tutti/systems'
 
 /** One addend for each of three workers. Their sum, 0 or 1, shows the order of addition. */
 const addends = [1e16, 1, -1e16] as const

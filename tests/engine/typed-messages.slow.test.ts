@@ -6,10 +6,13 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { fit as learn } from '../../dist/index.js'
-import { defineMessages, defineRecord, joinSecret, rl, type Site, splitSecret } from '../../dist/systems/index.js'
 import { dist, hasMpi } from '../contracts/built.ts'
 import { leaves, masked, secret, tabled, typed, resultOf, wordCount } from './message-systems.ts'
 import { slowExcept } from '../slow.ts'
+import { defineMessages, defineRecord, type Site } from 'tutti/systems'
+import { joinSecret, splitSecret } from '../../src/engine/privacy/secret-shares.ts'
+import { Unrolls } from '../../src/systems/reinforcement/parts/replay/unrolls.ts'
+import { generalisedAdvantages } from '../../src/systems/reinforcement/parts/learning/returns.ts'
 
 describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', slowExcept(0), (fabric) => {
   it('typed messages arrive with their fields, in the order in which they were sent', async () => {
@@ -67,7 +70,7 @@ describe('masked sums', () => {
 
   it("are described by faultOutcome: 'majority' in tutti systems", () => {
     const file = join(mkdtempSync(join(tmpdir(), 'tutti-majority-')), 'system.mjs')
-    const parts = pathToFileURL(join(dist, 'systems/index.js')).href
+    const parts = pathToFileURL(join(dist, 'systems/building-blocks.js')).href
     const description = "{ id: 'a', faultOutcome: 'majority', module: import.meta.url, metric: { name: 'a' }, roles: { *site() {} } }"
     writeFileSync(file, `import { defineRoleSystem } from '${parts}'\nexport default defineRoleSystem(${description})`)
     const printed = execFileSync(process.execPath, [join(dist, 'cli/main.js'), 'systems', file], { encoding: 'utf8' })
@@ -125,7 +128,7 @@ describe('records', () => {
 })
 
 describe('generalisedAdvantages', () => {
-  const unrolls = new rl.Unrolls({ steps: 4, environments: 1, width: 1 })
+  const unrolls = new Unrolls({ steps: 4, environments: 1, width: 1 })
   unrolls.reward.set([1, 0, -1, 2])
   unrolls.valid.set([1, 1, 1, 1])
   // The third step ends an episode.
@@ -138,7 +141,7 @@ describe('generalisedAdvantages', () => {
     [1, [-0.31, -1.3, -1.3, 1.89]],
   ])('equals the values computed by hand for λ = %f', (lambda, expected) => {
     const into = { value: new Float32Array(5), advantage: new Float32Array(5) }
-    rl.generalisedAdvantages(unrolls, values, 0.9, lambda, into)
+    generalisedAdvantages(unrolls, values, 0.9, lambda, into)
     for (const [t, advantage] of expected.entries()) {
       expect(into.advantage[t]).toBeCloseTo(advantage, 5)
       expect(into.value[t]).toBeCloseTo(advantage + values[t]!, 5)

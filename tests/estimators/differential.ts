@@ -7,10 +7,12 @@ import { describe, expect, it } from 'vitest'
 import * as estimators from '../../dist/estimators/index.js'
 import { data } from '../../dist/index.js'
 import { slow } from '../slow.ts'
+import type { Estimator } from '../../src/estimators/estimator.ts'
+import { Transformer } from '../../dist/data/preprocessing/transformer.js'
 
 type Answers = number | ArrayLike<number> | data.Dataset
 type Method = (x: estimators.Rows) => Answers | Promise<Answers>
-type Model = estimators.Estimator<object, unknown> & Readonly<Record<string, Method | Answers>>
+type Model = Estimator<object, unknown> & Readonly<Record<string, Method | Answers>>
 
 interface Golden {
   readonly check: readonly number[]
@@ -67,7 +69,7 @@ export interface Comparison {
   /** Converts the cells of a row to text or to other cells, like `rows` in the script. */
   readonly rowOf?: (cells: readonly number[]) => string | readonly estimators.Cell[]
   /** Creates our estimator, if its constructor takes more than options. */
-  readonly make?: (options: object) => estimators.Transformer
+  readonly make?: (options: object) => Transformer
   /** The seeds of cases to leave out, with the reason why scikit-learn is no reference for them. */
   readonly except?: Readonly<Record<number, string>>
 }
@@ -146,7 +148,7 @@ async function answersOf(
 ): Promise<readonly number[]> {
   const Made = (estimators as unknown as Readonly<Record<string, new (options: object) => Model>>)[name.split(' ')[0]!]!
   const width = x.length / (fitted + newRows)
-  const isTransformer = Made.prototype instanceof estimators.Transformer
+  const isTransformer = Made.prototype instanceof Transformer
   const [given, asked] = [fitted, fitted + newRows].map((rows) => {
     if (rowOf) return Array.from({ length: rows }, (_, row) => rowOf(Array.from(x.slice(row * width, (row + 1) * width))))
     const some = rowsOf(x.slice(0, rows * width), rows, sparse)

@@ -1,6 +1,7 @@
 /** A fitted estimator does not change if the caller overwrites its input arrays, as programs that reuse a buffer do. */
 import { expect, it } from 'vitest'
-import { type AnyEstimator, estimators, type Rows } from '../../dist/estimators/index.js'
+import type { AnyEstimator, Rows } from '../../dist/estimators/index.js'
+import { estimators } from '../../dist/estimators/table.js'
 
 const n = 48
 const cells = Array.from({ length: 2 * n }, (_, i) => (i * 7919) % 97)

@@ -7,7 +7,6 @@ import { data, loadModel } from '../../dist/index.js'
 import {
   type AnyEstimator,
   ElasticNet,
-  estimators,
   GaussianNB,
   KBinsDiscretizer,
   KMeans,
@@ -22,6 +21,7 @@ import {
   Ridge,
   SVC,
 } from '../../dist/estimators/index.js'
+import { estimators } from '../../dist/estimators/table.js'
 
 type Made = new (options?: object) => AnyEstimator & { transform?(x: number[][]): unknown }
 

@@ -1,10 +1,11 @@
 import type { WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import type { Workload } from '../../dist/experiments/workloads/workload.js'
 import { workloads } from '../../dist/index.js'
-import { type AnySystem, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { rng } from '../../src/base/rng.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { hasData } from '../has-data.ts'
+import type { AnySystem } from 'tutti/systems'
 
 /** A crash happens inside a communication, on any fabric. The other causes are signals to processes. Repeats make a cause more likely. */
 const causes = [

@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { runWhole, type WholeRun, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
-import { type AnySystem, learnedDistance } from '../../dist/systems/index.js'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { drawLoss, type Loss } from './loss.ts'
 import { descendantsOf, isWorker, kill, leftOf, type Running } from './processes.ts'
 import { useOwnProcesses } from '../own-processes.ts'
+import { type AnySystem, learnedDistance } from 'tutti/systems'
 
 const { TRIES = '6', FIRST = '1' } = process.env
 const losses = Array.from({ length: Number(TRIES) }, (_, i) => drawLoss(Number(FIRST) + i))

@@ -1,6 +1,7 @@
 import { rng } from '../../src/base/rng.ts'
-import { type AnySystem, systems } from '../../dist/systems/index.js'
+import { systems } from '../../dist/systems/index.js'
 import { workloads as listed } from '../../dist/index.js'
+import type { AnySystem } from 'tutti/systems'
 
 /** The failures that a trial can cause. */
 export const failures = ['Ctrl-C', 'SIGTERM', 'SIGKILL', 'a killed rank', 'a killed mpirun', 'a second run', 'a damaged file'] as const

@@ -6,6 +6,7 @@ import { onnx } from '../../src/base/files/onnx-proto.ts'
 import { type File, file as onnxFile } from '../onnx-file.ts'
 import { contentOf, files as pyarrowFiles } from '../pyarrow-files.ts'
 import { bytesOf, type Change, npy, olderSafetensors, parquet, workbook, zip } from './writers.ts'
+import { parameterLength } from '../../src/nn/parameter.ts'
 
 /** For each file name, the function that writes its content. */
 export type Writers = Readonly<Record<string, (change: Change) => Uint8Array>>
@@ -35,7 +36,7 @@ const [x, y] = [rows.map((row) => [row.x, row.y]), rows.map((row) => row.y)]
 const tree = await new DecisionTreeClassifier().fit(x, y)
 const pipeline = await new Pipeline([new StandardScaler(), new GaussianNB()]).fit(x, y)
 const mlp = nn.mlp([2, 3, 2])
-const weights = Object.fromEntries(mlp.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec)).fill(0.5)]))
+const weights = Object.fromEntries(mlp.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec)).fill(0.5)]))
 
 /** Models as tutti saves them, with their checksums. */
 export const savedModels = {

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
 import { readFileSync } from 'node:fs'
-import { initialise, lenet5, parameterLength, trainingGraph } from '../../src/nn/index.ts'
+import { lenet5 } from '../../src/nn/index.ts'
 import { u } from '../../src/base/rng.ts'
 import { compile } from '../../src/nn/runtime/compile.ts'
+import { initialise } from '../../src/nn/initialise.ts'
+import { parameterLength } from '../../src/nn/parameter.ts'
+import { trainingGraph } from '../../src/nn/training-graph.ts'
 
 /** Written by lenet5_curve.py: PyTorch in float64, with the same initial parameters and batches. */
 const golden = JSON.parse(readFileSync(new URL('./lenet5-curve.json', import.meta.url), 'utf8')) as {

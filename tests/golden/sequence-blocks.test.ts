@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import * as nn from '../../src/nn/index.ts'
 import { compile } from '../../src/nn/runtime/compile.ts'
+import { trainingGraph } from '../../src/nn/training-graph.ts'
 
 /** Written by sequence_blocks.py: PyTorch in float64 on the same numbers. */
 const golden = JSON.parse(readFileSync(new URL('./sequence-blocks.json', import.meta.url), 'utf8')) as Record<
@@ -25,7 +26,7 @@ function valuesOf(name: string, length: number): Float32Array<ArrayBuffer> {
 
 test.each(Object.entries(models))('loss and gradients are those of PyTorch: %s', async (name, model) => {
   const { loss, gradients } = golden[name] as (typeof golden)[string]
-  await using executable = await compile(nn.trainingGraph(model, 'mean-squared-error'), { batchSize })
+  await using executable = await compile(trainingGraph(model, 'mean-squared-error'), { batchSize })
   const given: Record<string, Float32Array<ArrayBuffer>> = {
     weight: new Float32Array(batchSize).fill(1),
     divisor: Float32Array.of(batchSize),

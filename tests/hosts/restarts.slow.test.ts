@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runWhole, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import { optim, type RunRecord, schedule } from '../../dist/index.js'
-import { learnedDistance } from '../../dist/systems/index.js'
 import { kill } from '../failures/processes.ts'
 import { slow } from '../slow.ts'
 import { ClusterRun, hostsWith, isChosen, libraries, threeWorkers } from './cluster-run.ts'
+import { learnedDistance } from 'tutti/systems'
 
 interface Case {
   readonly flags: string

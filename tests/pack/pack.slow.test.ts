@@ -177,7 +177,7 @@ describe.concurrent('a new project with the tarball installed', () => {
 
   it('runs an ONNX file with its own copy of ONNX Runtime', async ({ expect }) => {
     const program = `
-      import { LinearRegression, OnnxModel } from 'tutti/estimators'
+      import { LinearRegression, OnnxModel } from 'tutti'
       const model = await new LinearRegression().fit([[1], [2], [3]], [2, 4, 6])
       await model.save('line.onnx')
       const loaded = OnnxModel.read('line.onnx')
@@ -239,7 +239,6 @@ it('Jest loads the package with require, and it computes there', { ...slow, time
       test('estimators', async () => {
         const model = await new LinearRegression().fit([[1], [2], [3]], [2, 4, 6])
         expect((await model.predict([[4]]))[0]).toBeCloseTo(8)
-        expect(require('tutti/estimators').LinearRegression).toBe(LinearRegression)
         expect(() => new LinearRegression().predict([[4]])).toThrow(TuttiError)
       })
       test('files', async () => expect((await data.readFile(${JSON.stringify(file)}, { label: 'price' })).rows).toBeGreaterThan(0))

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import sharp from 'sharp'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { data, loadModel, loadPretrained, nn, train, type TrainedModel } from '../../dist/index.js'
+import { data, loadModel, loadPretrained, optim, train, type TrainedModel } from '../../dist/index.js'
 import { slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { expectedOutputs, picture, tinyModel, writePets } from './image-fixtures.ts'
@@ -54,7 +54,7 @@ describe('images for a pretrained model', () => {
     const table = data.fromArrays({ features: Float32Array.of(0, 1, 1, 0), shape: [2, 2], target: Int32Array.of(0, 1) })
     await expect(vit.predict(bright)).rejects.toThrow('has values that are not pixels — expected bytes, or numbers from 0 to 1, got 128')
     await expect(vit.predict(table)).rejects.toThrow('are not images — expected [channels, height, width]')
-    await expect(train({ model: vit, data: table, optimizer: nn.optim.sgd({ learningRate: 0.1 }), until: { steps: 1 } })).rejects.toThrow(
+    await expect(train({ model: vit, data: table, optimizer: optim.sgd({ learningRate: 0.1 }), until: { steps: 1 } })).rejects.toThrow(
       'are not images',
     )
     await expect(vit.predict(picture as never)).rejects.toThrow('expected a list of files, got one string')
@@ -70,7 +70,7 @@ describe('images for a pretrained model', () => {
   ] as const)('fine-tunes %s on %s with images of another size, and saves how it reads files', slowExcept(0, 1), async (name, fabric) => {
     const body = await loadPretrained(tinyModel(name))
     const rows = await data.readFile(pets, { size: 9 })
-    const settings = { optimizer: nn.optim.adam({ learningRate: 0.02 }), globalBatchSize: 18, until: { steps: 40 } }
+    const settings = { optimizer: optim.adam({ learningRate: 0.02 }), globalBatchSize: 18, until: { steps: 40 } }
     const run = await train({ model: body.replaceHead(2), data: rows, validation: rows, system: 'bsp', workers: 2, fabric, ...settings })
     mkdirSync(join(folder, name))
     run.model.save(join(folder, name, 'pets.onnx'))

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { data, loadModel, loadPretrained, readRun } from '../../dist/index.js'
+import { loadModel, loadPretrained, readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { hasData } from '../has-data.ts'
 import { hasHubModel } from '../hub.ts'
@@ -9,6 +9,7 @@ import { slow } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
 import { reviews, tinyEncoder } from './tiny-encoders.ts'
 import { tinyGpt2 } from './tiny-gpt2.ts'
+import { whereIs } from '../../dist/data/registry/load.js'
 
 const folder = workingFolder('run-pretrained')
 const lines = reviews(200).map(({ id, text, label }) => [id, text, label === 'good' ? 2000 : 1000, label])
@@ -84,7 +85,7 @@ it.each([
 it('fine-tunes MiniLM on real news stories', { ...slow, timeout: 300_000 }, async ({ skip }) => {
   const name = 'sentence-transformers/all-MiniLM-L6-v2'
   if (!(await hasData('r8')) || !(await hasHubModel(name))) skip()
-  const [file] = (await data.whereIs('r8')).paths
+  const [file] = (await whereIs('r8')).paths
   const flags = '--target 0 --rows 400 --max-tokens 16 --epochs 2 --learning-rate 0.0002 --workers 2 --out news'.split(' ')
   const { exitCode, stderr } = await tutti('run', '--model', `hf:${name}`, '--data', file!, ...flags)
   expect(exitCode, stderr).toBe(0)

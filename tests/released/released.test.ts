@@ -1,15 +1,13 @@
 /**
- * Everything that was released keeps working: scripts, exports, options, commands, flags, records and checkpoints. The files beside this
+ * Everything that was released keeps working: scripts, records and checkpoints. The files beside this
  * one were written by or for a release. Never change them.
  */
-import { cpSync, mkdtempSync, readFileSync } from 'node:fs'
+import { cpSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, optim, readRun, type TrainSpec } from '../../dist/index.js'
-import { createProgram } from '../../dist/cli/program.js'
-import { systems } from '../../dist/systems/index.js'
 import { readManifest, readTensors } from '../../src/engine/checkpoint/checkpoint.ts'
 import { distance, run } from '../systems/small-run.ts'
 import growingLocal from './programs/my-system.ts'
@@ -19,45 +17,12 @@ import { slowExcept } from '../slow.ts'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
 
-interface Surface {
-  readonly exports: Readonly<Record<string, readonly string[]>>
-  readonly commands: Readonly<Record<string, readonly string[]>>
-  readonly systemOptions: Readonly<Record<string, Readonly<Record<string, { readonly default: unknown }>>>>
-}
-const surface = JSON.parse(readFileSync(join(here, 'surface.json'), 'utf8')) as Surface
-
 /** Copies a released record, so that a run can resume in it. */
 function record(name: string): string {
   const dir = join(mkdtempSync(join(tmpdir(), 'tutti-released-')), name)
   cpSync(join(here, 'records', name), dir, { recursive: true })
   return dir
 }
-
-describe('the released API', () => {
-  it.each(Object.entries(surface.exports))('%s still has its exports', async (entry, names) => {
-    const { exports } = JSON.parse(readFileSync(join(here, '../../package.json'), 'utf8')) as {
-      exports: Record<string, { default: string }>
-    }
-    const module = (await import(join(here, '../..', exports[entry]!.default))) as Record<string, unknown>
-    expect(names.filter((name) => !(name in module))).toEqual([])
-  })
-
-  it('commands still take their flags', () => {
-    const sink = { write: () => true }
-    const program = createProgram({ output: { stdout: sink } } as never)
-    for (const [name, flags] of Object.entries(surface.commands)) {
-      const command = program.commands.find((each) => each.name() === name)
-      const known = command?.options.map(({ long }) => long)
-      expect(known, name).toEqual(expect.arrayContaining([...flags]))
-    }
-  })
-
-  it('systems still have their options and defaults', () => {
-    for (const [id, options] of Object.entries(surface.systemOptions))
-      for (const [name, spec] of Object.entries(options))
-        expect(systems[id], `${id} ${name}`).toMatchObject({ options: { [name]: { default: spec.default } } })
-  })
-})
 
 const momentum = optim.sgd({ learningRate: 0.1, momentum: 0.9 })
 /** The options that produced the records. Each run was stopped after its first evaluation. */

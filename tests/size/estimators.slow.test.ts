@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { hasMpi } from '../contracts/built.ts'
-import { type Dataset, fromArrays, readCsv, readLibsvm, take, widthOf } from '../../dist/data/index.js'
+import { type Dataset, fromArrays, readCsv, readLibsvm, take } from '../../dist/data/index.js'
 import { changeDataset } from '../../src/data/make-dataset.ts'
 import {
   ElasticNet,
@@ -23,6 +23,7 @@ import {
   TruncatedSVD,
 } from '../../dist/estimators/index.js'
 import { slow, slowUnless } from '../slow.ts'
+import { widthOf } from '../../src/data/sparse.ts'
 
 process.env['TUTTI_SCRATCH_ABOVE'] = '0'
 const folder = mkdtempSync(join(tmpdir(), 'tutti-passes-'))

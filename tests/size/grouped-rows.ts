@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect } from 'vitest'
-import { type Dataset, fromArrays, readCsv, readLibsvm, take, widthOf } from '../../dist/data/index.js'
+import { type Dataset, fromArrays, readCsv, readLibsvm, take } from '../../dist/data/index.js'
 import { changeDataset } from '../../src/data/make-dataset.ts'
 import type { FitOptions } from '../../dist/estimators/index.js'
+import { widthOf } from '../../src/data/sparse.ts'
 
 process.env['TUTTI_SCRATCH_ABOVE'] = '0'
 const folder = mkdtempSync(join(tmpdir(), 'tutti-groups-'))

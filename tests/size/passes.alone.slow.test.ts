@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { MessagePort } from 'node:worker_threads'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
+import { columnMoments } from '../../dist/data/standardise.js'
 import * as tutti from '../../dist/index.js'
 import { tempFolder } from '../temp-folder.ts'
 
@@ -119,7 +120,7 @@ it.each([
 it('standardises on the workers, to the last digit', async () => {
   const kind = 'values with a gap'
   const expected = data.standardise(await data.readFile(file, columns[kind]))
-  await expectOnWorkers(kind, (rows) => data.columnMoments(data.standardise(rows)))
+  await expectOnWorkers(kind, (rows) => columnMoments(data.standardise(rows)))
   const { scaled, features } = data.standardise(await readLarge(kind))
   expect([scaled, features.values]).toEqual([expected.scaled, expected.features.values])
 })

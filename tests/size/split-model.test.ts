@@ -10,6 +10,7 @@ import { hostsWith, yielding } from '../hosts/cluster-run.ts'
 import { canHaveHosts } from '../hosts/launch-on.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { initialise } from '../../dist/nn/initialise.js'
 
 const MiB = 2 ** 20
 const execute = promisify(execFile)
@@ -26,7 +27,7 @@ describe.skipIf(process.platform !== 'linux')('a large split model', { ...slow, 
   ]
 
   beforeAll(() => {
-    nn.initialise(model.parameters, 1, values)
+    initialise(model.parameters, 1, values)
     new TrainedModel(model, values).save(file)
     writeFileSync(table, ['a,b,y', ...Array.from({ length: 40 }, (_, row) => `${Math.sin(row)},${Math.cos(row)},c${row % 2}`)].join('\n'))
     const copyStatus = "fs.writeFileSync(__filename + '.txt', fs.readFileSync('/proc/self/status'))"

@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { cacheFolder } from 'tutti/bench'
+import { cacheFolder } from '../../../dist/experiments/bench/bench.js'
 import { type GpuCase, imageScale } from '../cases.ts'
 import { cifarRecords, promptLines, stepRows } from './random-rows.ts'
 import { seeded } from './random.ts'

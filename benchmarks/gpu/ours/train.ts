@@ -1,10 +1,11 @@
 /** Times the steps of `train` for one case: `node train.ts CASE [--steps N] [--precision P] [--train JSON] [--quick]`. */
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { nn, type RunEvent, train, TrainedModel } from 'tutti'
+import { type RunEvent, train, TrainedModel } from 'tutti'
 import { readCase } from '../files/case-folder.ts'
 import { folderOf, report, settleMs, sideFlags, waitForTurn } from './side.ts'
 import { trainSpec } from './train-spec.ts'
+import { parameterLength } from '../../../src/nn/parameter.ts'
 
 type StepEvent = Extract<RunEvent, { type: 'step' }>
 
@@ -69,7 +70,7 @@ const { peakBytes, isSoftware }: { readonly peakBytes?: number; readonly isSoftw
 console.error(JSON.stringify(summary.device))
 report({
   figures: {
-    parameters: trained.reduce((sum, each) => sum + nn.parameterLength(each), 0),
+    parameters: trained.reduce((sum, each) => sum + parameterLength(each), 0),
     ...(peakBytes && { peakMiB: peakBytes / 2 ** 20 }),
   },
   ...(isSoftware && { versions: { device: 'software' } }),

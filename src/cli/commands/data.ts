@@ -55,8 +55,7 @@ export const addData: AddCommand = (program, context) => {
 
 type ShowFlags = ReadingSettings & { readonly target?: string }
 
-/** These modules are imported late, so that `--help` is fast. */
-const dataLayer = () => import('../../data/index.ts')
+/** Modules are imported late, so that `--help` is fast. */
 const columnLayer = () => import('../files/column-facts.ts')
 
 async function list({ output }: CommandContext): Promise<void> {
@@ -76,7 +75,7 @@ async function list({ output }: CommandContext): Promise<void> {
 async function show(text: string, flags: ShowFlags, context: CommandContext): Promise<void> {
   const { output } = context
   if (existsSync(text) || /[./\\*?]/.test(text)) return showFile(text, flags, context)
-  const { load, whereIs } = await dataLayer()
+  const { load, whereIs } = await import('../../data/registry/load.ts')
   const id = await requireId(text)
   refuseForListed('data', flags)
   const { paths } = await whereIs(id)
@@ -101,7 +100,7 @@ async function readAllRows(path: string, flags: ShowFlags, output: CommandContex
 }
 
 async function showFile(path: string, flags: ShowFlags, { output }: CommandContext): Promise<void> {
-  const { widthOf } = await dataLayer()
+  const { widthOf } = await import('../../data/sparse.ts')
   const { assumptions, columnFacts, formatColumns, leftOut } = await columnLayer()
   const dataset = await readAllRows(path, flags, output)
   const { rows, features } = dataset
@@ -128,7 +127,7 @@ const factsText = (facts: Readonly<Record<string, unknown>>): string =>
   formatFacts(Object.entries(facts).map(([name, value]) => [name, describeValue(value)]))
 
 async function fetchData(text: string, { output }: CommandContext): Promise<void> {
-  const { load, whereIs } = await dataLayer()
+  const { load, whereIs } = await import('../../data/registry/load.ts')
   const id = await requireId(text)
   const { rows, hash } = await showLoading(output, id, (onProgress) => load(id, { onProgress }))
   const { paths } = await whereIs(id)
@@ -139,7 +138,7 @@ async function fetchData(text: string, { output }: CommandContext): Promise<void
 const placesOf = (paths: readonly string[]): string => (paths.length === 0 ? 'generated when needed' : `in ${dirname(paths[0]!)}`)
 
 async function requireId(text: string): Promise<DatasetId> {
-  const { datasetIds } = await dataLayer()
+  const { datasetIds } = await import('../../data/registry/registry.ts')
   const id = datasetIds.find((known) => known === text)
   if (id === undefined)
     throw new ConfigError(`data: unknown dataset '${text}'${didYouMean(text, datasetIds) || ` — expected one of ${datasetIds.join(', ')}`}`)

@@ -13,7 +13,8 @@ export interface ListedDataset extends Pick<RegistryRow, 'title' | 'task' | 'row
 
 /** All datasets, as `tutti data list --json` prints them. */
 export async function listDatasets(): Promise<ListedDataset[]> {
-  const { datasetIds, registry, whereIs } = await import('../../data/index.ts')
+  const { datasetIds, registry } = await import('../../data/registry/registry.ts')
+  const { whereIs } = await import('../../data/registry/load.ts')
   return Promise.all(
     datasetIds.map(async (id) => {
       const registered = registry[id]

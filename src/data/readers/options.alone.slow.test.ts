@@ -9,6 +9,7 @@ import { expect, it } from 'vitest'
 import { expectOptionsMatter, type Options, type Result, type Subject } from '../../../tests/contracts/option-contract.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import * as data from '../index.ts'
+import { readers } from './index.ts'
 
 type Cases = Subject['cases']
 
@@ -245,7 +246,7 @@ it('images', async () => {
 })
 
 it('readFile rejects the options of all other formats', async () => {
-  const all = Object.values(data.readers)
+  const all = Object.values(readers)
   const names = new Set(all.flatMap(({ options }) => Object.keys(options)))
   for (const { id, options } of all)
     for (const name of [...names].filter((each) => !(each in options)))

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { fc } from '../../../tests/property.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { dirichletShares } from './partition.ts'
-import { partition, partitionColumns, type PartitionOptions } from './partition.ts'
+import { partition, type PartitionOptions } from './partition.ts'
 
 function labelled(rows: number, classes = 10): Parameters<typeof partition>[0] {
   const values = Int32Array.from({ length: rows }, (_, row) => (row * 7) % classes)
@@ -94,23 +94,6 @@ describe('partition', () => {
   it('byLabel rejects a dataset without classes', () => {
     expect(() => partition({ name: 'x', rows: 10 }, 2, { kind: 'byLabel' })).toThrow(
       /x has no classes — expected class labels, got no target/,
-    )
-  })
-})
-
-describe('partitionColumns', () => {
-  it('assigns every column exactly once', async () => {
-    await fc.assert(
-      fc.property(
-        fc.integer({ min: 1, max: 100 }),
-        fc.integer({ min: 1, max: 9 }),
-        fc.option(fc.nat(99), { nil: undefined }),
-        (dims, workers, seed) => {
-          if (workers > dims) return
-          const { columns } = partitionColumns(dims, workers, seed === undefined ? {} : { seed })
-          expect(columns!.flatMap((own) => [...own]).sort((a, b) => a - b)).toEqual(Array.from({ length: dims }, (_, column) => column))
-        },
-      ),
     )
   })
 })

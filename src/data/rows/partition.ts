@@ -34,11 +34,9 @@ type Dealt = Pick<Dataset, 'rows' | 'target' | 'classes' | 'name'> & Partial<Pic
 
 /** An assignment of each row of a dataset to exactly one worker. */
 export interface Partition {
-  readonly kind: PartitionOptions['kind'] | 'byColumn'
-  /** The row numbers of each worker, in ascending order. Empty for `byColumn`, where each worker has all rows. */
+  readonly kind: PartitionOptions['kind']
+  /** The row numbers of each worker, in ascending order. */
   readonly rows: readonly I32[]
-  /** Only for `byColumn`: the column numbers of each worker, in ascending order. */
-  readonly columns?: readonly I32[]
   /** SHA-256 (hex) of the assignment, which workers compare. */
   readonly hash: string
 }
@@ -51,7 +49,7 @@ export interface Partition {
  */
 export function partition(dataset: Dealt, workers: number, options: PartitionOptions): Partition {
   const n = dataset.rows
-  checkWorkers(workers, n, 'rows')
+  checkWorkers(workers, n)
   switch (options.kind) {
     case 'contiguous':
       return finish('contiguous', dealt(inOrder(n), workers))
@@ -64,14 +62,6 @@ export function partition(dataset: Dealt, workers: number, options: PartitionOpt
     case 'byGroup':
       return finish('byGroup', groups(dataset, workers, options))
   }
-}
-
-/** Assigns the columns of `[rows, dims]` features to workers, in contiguous blocks. With a seed, the columns are shuffled first. */
-export function partitionColumns(dims: number, workers: number, options: { readonly seed?: number } = {}): Partition {
-  checkWorkers(workers, dims, 'columns')
-  const order = options.seed === undefined ? inOrder(dims) : drawnOrder(options.seed, partitionStream, 1, dims)
-  const columns = dealt(order, workers).map((own) => own.sort())
-  return { kind: 'byColumn', rows: [], columns, hash: hashOf('byColumn', columns) }
 }
 
 function finish(kind: PartitionOptions['kind'], rows: readonly I32[]): Partition {
@@ -168,9 +158,9 @@ function hashOf(kind: string, parts: readonly Int32Array[]): string {
   return hashArrays(parts.map((values, worker) => ({ label: `${kind} ${worker} ${values.length}`, values })))
 }
 
-function checkWorkers(workers: number, available: number, what: string): void {
+function checkWorkers(workers: number, available: number): void {
   if (Number.isInteger(workers) && workers >= 1 && workers <= available) return
-  throw refusal(`${what} cannot be assigned to ${workers} workers`, `1 to ${available} workers`, workers, 'change the number of workers')
+  throw refusal(`rows cannot be assigned to ${workers} workers`, `1 to ${available} workers`, workers, 'change the number of workers')
 }
 
 function refusal(what: string, expected: string, got: string | number, fix: string): ConfigError {

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { plainKernels } from '../../../tests/kernels/plain.ts'
 import { mlp } from '../../nn/models/mlp.ts'
-import { type ProgramSystem, systems } from '../../systems/index.ts'
+import { systems } from '../../systems/index.ts'
 import { buildContext } from '../program/build-context.ts'
 import { type Instruction, type Program, repeat } from '../program/program.ts'
 import { appliesOwnGradient, withRowSums } from './row-gradients.ts'
 import { spellOut } from '../program/short-forms.ts'
+import type { ProgramSystem } from '../../systems/define.ts'
 
 const model = mlp([4, 3, 2])
 const run = { worldSize: 2, steps: 40, evaluateEvery: 10, reproducible: false }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { buildFor } from '../../../tests/build-for.ts'
-import { isProgramSystem, systems } from '../../systems/index.ts'
+import { systems } from '../../systems/index.ts'
 import { checkProgram } from './check-program.ts'
 import { type Instruction, instructionsOf, type Program, repeat } from '../program/program.ts'
 
@@ -17,7 +17,7 @@ describe('checkProgram', () => {
     expect(() => checkProgram(buildFor(system), 3)).not.toThrow()
   })
 
-  it.each(Object.values(systems).filter(isProgramSystem))('$id sums in a fixed order with reproducible', (system) => {
+  it.each(Object.values(systems).filter((system) => system.kind !== 'roles'))('$id sums in a fixed order with reproducible', (system) => {
     const built = buildFor(system, true)
     // Compressed sums are always added in rank order.
     expect([...instructionsOf(built)].filter((each) => each.do === 'allReduce' && each.algorithm === 'native' && !each.codec)).toEqual([])

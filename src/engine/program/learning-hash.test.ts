@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { type ProgramSystem, systems } from '../../systems/index.ts'
+import { systems } from '../../systems/index.ts'
 import { learningHash } from './learning-hash.ts'
 import { applyUpdate, averageParameters, computeGradients, phasedProgram } from './parts.ts'
 import { every, type Program } from './program.ts'
+import type { ProgramSystem } from '../../systems/define.ts'
 
 const context = {
   backwardOrder: ['b', 'a'],

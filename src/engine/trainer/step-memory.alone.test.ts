@@ -12,6 +12,7 @@ import { backwardOrder } from '../../nn/graph/transforms/bucket.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { layoutParameters, viewsByName } from '../parameters/layout.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
+import { trainingGraph } from '../../nn/training-graph.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -25,7 +26,7 @@ test.each(hasLibrary() ? (['onnxruntime', 'onednn'] as const) : (['onnxruntime']
   'a thousand steps leak no memory: %s',
   async (driver) => {
     const optimizer = optim.adam()
-    const graph = nn.trainingGraph(model, 'cross-entropy')
+    const graph = trainingGraph(model, 'cross-entropy')
     const layout = layoutParameters(model.parameters, [backwardOrder(graph)])
     const segment = Segment.create(8 * 4 * layout.length + 262_144, 'steps')
     const flat = () => segment.allocate('float32', layout.length, 'flat')

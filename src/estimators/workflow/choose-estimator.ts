@@ -1,11 +1,12 @@
 import { otherTask } from '../automl/search-metrics.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { type AnyEstimator, estimators, SelfTrainingClassifier } from '../index.ts'
+import { type AnyEstimator, SelfTrainingClassifier } from '../index.ts'
 import type { Task } from '../matrix.ts'
 import { withOptions } from '../recipe.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
+import { estimators } from '../table.ts'
 
 /** The classes behind the id of an estimator, by task. @throws {ConfigError} for an unknown id */
 export function estimatorClasses(id: string): (typeof estimators)[string] {

@@ -16,8 +16,6 @@ import type { CompareCase, CompareSpec } from './spec.ts'
 import type { Skipped } from './verdict/missing.ts'
 
 export type { CompareCase, CompareSpec }
-export { casesOf } from './list-cases.ts'
-export { defaultCases } from './default-cases.ts'
 
 /**
  * An event of a comparison, and the run that it belongs to. `pid` is the process of the run; it is absent if the run uses the calling
@@ -63,7 +61,7 @@ export interface CompareListeners {
  * all earlier work: systems without a file, and `mpi` or `hybrid` if mpirun started the script.
  *
  * @throws {ConfigError} before the first run if a case is invalid, or if another comparison is writing to `out`
- * @throws {AbortError} if `signal` is aborted. The current run stops at a common step, and {@link comparisonSoFar} returns the earlier runs
+ * @throws {AbortError} if `signal` is aborted. The current run stops at a common step, and `error.comparison` has the earlier runs
  */
 export async function compare(spec: CompareSpec, options: CompareListeners = {}): Promise<Comparison> {
   if (process.env[caseVariable] !== undefined)

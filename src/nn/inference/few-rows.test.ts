@@ -4,6 +4,7 @@ import * as nn from '../index.ts'
 import { perceptron } from '../models/perceptron.ts'
 import { smallBatchFor } from './few-rows.ts'
 import { TrainedModel } from './trained-model.ts'
+import { parameterLength } from '../parameter.ts'
 
 const waves = (length: number, from: number): Float32Array => Float32Array.from({ length }, (_, at) => Math.sin(from + at * at) / 4)
 
@@ -32,7 +33,7 @@ test.each([
   { model: nn.mlp([300, 600, 1]), width: 300 },
   { model: nn.lenet5(), width: 784 },
 ])('$model.name predicts the same bits for a row alone and among others', async ({ model, width }) => {
-  const values = Object.fromEntries(model.parameters.map((spec, at) => [spec.name, waves(nn.parameterLength(spec), at)]))
+  const values = Object.fromEntries(model.parameters.map((spec, at) => [spec.name, waves(parameterLength(spec), at)]))
   for (const [name, array] of Object.entries(values)) if (/var/i.test(name)) array.fill(1)
   await using trained = new TrainedModel(model, values)
   const rows = waves(10 * width, 1)

@@ -9,6 +9,7 @@ import * as nn from '../index.ts'
 import { ColumnTransformer, OneHotEncoder, SimpleImputer, StandardScaler } from '../../data/preprocessing/index.ts'
 import { tableOfRows } from './model-rows.ts'
 import { loadModel, TrainedModel } from './trained-model.ts'
+import { parameterLength } from '../parameter.ts'
 
 const folder = tempFolder('model-rows')
 
@@ -38,7 +39,7 @@ const preparation = new ColumnTransformer([
 function modelOf(columns: number, outputs: number): readonly [nn.Model, Readonly<Record<string, Float32Array>>] {
   const model = nn.mlp([columns, 5, outputs], 'small')
   const values = model.parameters.map((spec) => {
-    return [spec.name, Float32Array.from({ length: nn.parameterLength(spec) }, (_, i) => Math.sin(3 * i + 1))] as const
+    return [spec.name, Float32Array.from({ length: parameterLength(spec) }, (_, i) => Math.sin(3 * i + 1))] as const
   })
   return [model, Object.fromEntries(values)]
 }

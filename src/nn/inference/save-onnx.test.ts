@@ -6,11 +6,13 @@ import { tempFolder } from '../../../tests/temp-folder.ts'
 import { loadModel } from './trained-model.ts'
 import * as nn from '../index.ts'
 import { saveOnnx } from './save-onnx.ts'
+import { parameterLength } from '../parameter.ts'
+import { initialise } from '../initialise.ts'
 
 const folder = tempFolder('save')
 const model = nn.mlp([30, 40, 20])
-const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-nn.initialise(model.parameters, 1, values)
+const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+initialise(model.parameters, 1, values)
 
 test('a saved file has the bytes of exportOnnx, and every loaded parameter has its own buffer', () => {
   const path = join(folder, 'whole.onnx')

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigError, DTypeError, ShapeError } from '../../base/errors.ts'
 import * as nn from '../index.ts'
+import { maskInputs } from '../forms.ts'
 
 const build =
   (layer: (x: nn.Tensor) => nn.Tensor, shape: readonly number[] = [5, 8]) =>
@@ -47,7 +48,7 @@ describe('sequence layers', () => {
 
   test('dropout between stacked layers has one mask per layer', () => {
     const model = build((x) => nn.lstm(x, 6, { name: 'l', layers: 3, dropout: 0.5 }).sequence)()
-    expect(nn.maskInputs(model).map(({ name }) => name)).toEqual(['mask:l.0.dropout', 'mask:l.1.dropout'])
+    expect(maskInputs(model).map(({ name }) => name)).toEqual(['mask:l.0.dropout', 'mask:l.1.dropout'])
   })
 
   test('dense is applied to every position of a sequence', () => {

@@ -6,12 +6,15 @@ import { u } from '../../base/rng.ts'
 import { compile } from '../runtime/compile.ts'
 import * as nn from '../index.ts'
 import type { Tensor } from '../index.ts'
+import { inferenceGraph } from '../training-graph.ts'
+import { parameterLength } from '../parameter.ts'
+import { initialise } from '../initialise.ts'
 
 type Values = Readonly<Record<string, ArrayLike<number>>>
 
 /** The output of a model with one input. It is computed in float64; only the arrays passed in and out are float32. */
 async function outputOf(model: nn.Model, batchSize: number, x: ArrayLike<number>, values: Values = {}): Promise<Float32Array> {
-  await using executable = await compile(nn.inferenceGraph(model), { batchSize, driver: 'reference' })
+  await using executable = await compile(inferenceGraph(model), { batchSize, driver: 'reference' })
   const [input] = Object.keys(model.inputs) as [string]
   const given = { ...Object.fromEntries(Object.entries(values).map(([name, array]) => [`param:${name}`, array])), [input]: x }
   const arrays = Object.fromEntries(Object.entries(given).map(([name, array]) => [name, Float32Array.from(array)]))
@@ -94,8 +97,8 @@ describe('ONNX export', () => {
     nn.mobileNetV2({ classes: 3, size: 16, width: 0.1, skippedStrides: 4 }),
     nn.resAttNet3d({ size: 8, widths: [2, 3] }),
   ])('$name gives our outputs in ONNX Runtime, for several batch sizes', async (model) => {
-    const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-    nn.initialise(model.parameters, 4, values)
+    const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+    initialise(model.parameters, 4, values)
     for (const { name, update } of model.parameters) {
       // Statistics as they would be after some training.
       const array = values[name]

@@ -7,6 +7,8 @@ import { elementCount } from '../graph/graph.ts'
 import { evaluate } from '../runtime/reference.ts'
 import * as nn from '../index.ts'
 import type { LossName } from '../losses.ts'
+import { trainingGraph, inferenceGraph } from '../training-graph.ts'
+import { parameterLength } from '../parameter.ts'
 
 type Golden = Readonly<Record<string, { readonly loss: number; readonly gradients: readonly number[] }>>
 const golden = JSON.parse(await readFile(new URL('../../../tests/golden/graph-models.json', import.meta.url), 'utf8')) as Golden
@@ -79,7 +81,7 @@ const wave = (length: number, start: number, scale: number): Float64Array =>
 
 describe('loss and gradients match PyTorch', () => {
   test.each(cases)('$name', ({ name, model, loss, batch, divisor, target, ids }) => {
-    const bound = bindBatch(nn.trainingGraph(model, loss), batch)
+    const bound = bindBatch(trainingGraph(model, loss), batch)
     const order = model.parameters.map((parameter) => `param:${parameter.name}`)
     const given: Record<string, ArrayLike<number>> = { target, weight: Array<number>(batch).fill(1), divisor: [divisor] }
     const feeds = bound.inputs.map((input) => {
@@ -103,13 +105,13 @@ test.each([nn.gcn({ ...graph, hidden: 4 }), nn.graphSage({ ...graph, ...small })
   '$name is exported with a dynamic batch size',
   async (model) => {
     const values = Object.fromEntries(
-      model.parameters.map(({ name }, i) => [name, Float32Array.from(wave(nn.parameterLength(model.parameters[i]!), 1 + 17 * i, 0.3))]),
+      model.parameters.map(({ name }, i) => [name, Float32Array.from(wave(parameterLength(model.parameters[i]!), 1 + 17 * i, 0.3))]),
     )
     const session = await ort.InferenceSession.create(nn.exportOnnx(model, values))
     const x = wave(2 * 6 * 5, 3, 0.5)
     const { output } = await session.run({ nodes: new ort.Tensor('float32', Float32Array.from(x), [2, 6, 5]) })
     const parameters = Object.entries(values).map(([name, array]) => [`param:${name}`, Float64Array.from(array)] as const)
-    const ours = evaluate(bindBatch(nn.inferenceGraph(model), 2), { ...Object.fromEntries(parameters), nodes: x })['output']!
+    const ours = evaluate(bindBatch(inferenceGraph(model), 2), { ...Object.fromEntries(parameters), nodes: x })['output']!
     expect(output!.dims).toEqual([12, 3])
     for (const [i, value] of ours.entries()) expect(Math.abs(value - (output!.data[i] as number))).toBeLessThan(1e-5)
   },

@@ -4,6 +4,9 @@ import { arrayConstructor, type NumericArray } from '../../base/memory/dtype.ts'
 import { u } from '../../base/rng.ts'
 import { compile } from '../runtime/compile.ts'
 import * as nn from '../index.ts'
+import { trainingGraph } from '../training-graph.ts'
+import { initialise } from '../initialise.ts'
+import { maskInputs } from '../forms.ts'
 
 describe('parameter counts', () => {
   test.each([
@@ -65,23 +68,19 @@ describe('training', () => {
     ['residual attention', nn.resAttNet3d({ size: 16, widths: [2, 3] }), 'volume'],
   ] as const)('a small gradient step lowers the loss by the predicted amount: %s', async (_, model, input) => {
     const batchSize = 4
-    await using executable = await compile(nn.trainingGraph(model, 'cross-entropy'), { batchSize })
+    await using executable = await compile(trainingGraph(model, 'cross-entropy'), { batchSize })
     const arrays = Object.fromEntries(
       [...executable.inputs, ...executable.outputs].map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length)]),
     )
     const array = (name: string): NumericArray => arrays[name] as NumericArray
-    nn.initialise(
-      model.parameters,
-      1,
-      Object.fromEntries(model.parameters.map(({ name }) => [name, array(`param:${name}`) as Float32Array])),
-    )
+    initialise(model.parameters, 1, Object.fromEntries(model.parameters.map(({ name }) => [name, array(`param:${name}`) as Float32Array])))
     array(input).forEach((__, i) => {
       array(input)[i] = u(3, 1, i, 0) - 0.5
     })
     array('target').set([0, 1, 1, 0])
     array('weight').fill(1)
     array('divisor').fill(batchSize)
-    for (const { name } of nn.maskInputs(model)) array(name).fill(1)
+    for (const { name } of maskInputs(model)) array(name).fill(1)
     const run = executable.bind(arrays)
     await run.run()
     const first = array('loss')[0] as number

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest'
 import { arrayConstructor, type NumericArray } from '../../base/memory/dtype.ts'
 import { compile } from '../runtime/compile.ts'
 import * as nn from '../index.ts'
+import { trainingGraph, inferenceGraph } from '../training-graph.ts'
+import { parameterLength } from '../parameter.ts'
 
 /** PyTorch's results for one step; see `residual_net.py`. */
 interface Golden {
@@ -27,13 +29,13 @@ test('loss, gradients, running statistics and evaluation of a small ResNet match
   const model = nn.resnetCifar(8, { widths: [4, 6, 8], size: 8 })
   const trained = model.parameters.filter(({ update }) => update === undefined)
   const statistics = model.parameters.filter(({ update }) => update === 'statistic')
-  await using training = await compile(nn.trainingGraph(model, 'cross-entropy'), { batchSize })
+  await using training = await compile(trainingGraph(model, 'cross-entropy'), { batchSize })
   const arrays: Record<string, NumericArray> = Object.fromEntries(
     [...training.inputs, ...training.outputs].map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length)]),
   )
   const array = (name: string): NumericArray => arrays[name] as NumericArray
   trained.forEach(({ name, shape }, k) => {
-    const values = hashed(k, nn.parameterLength({ shape } as nn.ParameterSpec))
+    const values = hashed(k, parameterLength({ shape } as nn.ParameterSpec))
     const fan = shape.slice(1).reduce((product, extent) => product * extent, 1)
     array(`param:${name}`).set(shape.length === 1 ? values : values.map((value) => (value - 0.5) * 2 * Math.sqrt(6 / fan)))
   })
@@ -56,7 +58,7 @@ test('loss, gradients, running statistics and evaluation of a small ResNet match
     array(`param:${name}`).set(values)
   })
 
-  await using inference = await compile(nn.inferenceGraph(model), { batchSize })
+  await using inference = await compile(inferenceGraph(model), { batchSize })
   const output = new Float32Array(batchSize * 10)
   await inference.bind({ ...arrays, output }).run()
   for (const [i, value] of golden.evaluated.entries()) expect(output[i]).toBeCloseTo(value, 4)

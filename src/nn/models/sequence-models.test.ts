@@ -5,19 +5,23 @@ import type { F32, I32 } from '../../base/memory/dtype.ts'
 import { u } from '../../base/rng.ts'
 import { compile } from '../runtime/compile.ts'
 import * as nn from '../index.ts'
+import { parameterLength } from '../parameter.ts'
+import { initialise } from '../initialise.ts'
+import { inferenceGraph, trainingGraph } from '../training-graph.ts'
+import { modelFromJSON } from '../model.ts'
 
 type Arrays = Record<string, F32 | I32>
 
 /** The initial parameters of a model. */
 function weightsOf(model: nn.Model): Arrays {
-  const arrays = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-  nn.initialise(model.parameters, 5, arrays)
+  const arrays = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+  initialise(model.parameters, 5, arrays)
   return Object.fromEntries(Object.entries(arrays).map(([name, values]) => [`param:${name}`, values]))
 }
 
 /** Computes the logits and carried states for rows of tokens. */
 async function scores(model: nn.Model, tokens: readonly (readonly number[])[], weights: Arrays, carried: Arrays = {}): Promise<Arrays> {
-  await using executable = await compile(nn.inferenceGraph(model), { batchSize: tokens.length })
+  await using executable = await compile(inferenceGraph(model), { batchSize: tokens.length })
   const arrays: Arrays = { ...weights, tokens: Int32Array.from(tokens.flat()) }
   for (const { name, length } of executable.inputs) {
     arrays[name] ??= carried[name.replace('carry:', 'carried:')] ?? new Float32Array(length)
@@ -89,10 +93,10 @@ describe.each([
   })
 
   test('declares the state in its JSON', () => {
-    const copy = nn.modelFromJSON(JSON.parse(JSON.stringify(short)))
+    const copy = modelFromJSON(JSON.parse(JSON.stringify(short)))
     expect(copy.carried).toEqual(short.carried)
     expect(copy.carried.map(({ name }) => name)).toEqual(['state'])
-    const { inputs, outputs } = nn.trainingGraph(copy, 'cross-entropy')
+    const { inputs, outputs } = trainingGraph(copy, 'cross-entropy')
     expect(inputs.map(({ name }) => name)).toContain('carry:state')
     expect(outputs.map(({ name }) => name)).toContain('carried:state')
   })
@@ -204,7 +208,7 @@ describe('shared parameters and carried states', () => {
     )
     const w = Float32Array.from({ length: 9 }, (_, i) => u(1, 1, 1, i) - 0.5)
     const gradients = async (model: nn.Model, given: Arrays): Promise<Arrays> => {
-      await using executable = await compile(nn.trainingGraph(model, 'cross-entropy'), { batchSize: 2 })
+      await using executable = await compile(trainingGraph(model, 'cross-entropy'), { batchSize: 2 })
       const arrays: Arrays = {
         ...given,
         x: Float32Array.of(1, 2, -1, 0.5, 0.3, 2),

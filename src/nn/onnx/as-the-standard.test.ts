@@ -8,6 +8,7 @@ import { type File, type FileNode, file } from '../../../tests/onnx-file.ts'
 import { DataError } from '../../base/errors.ts'
 import { rng } from '../../base/rng.ts'
 import * as nn from '../index.ts'
+import { Predictor } from '../predictor.ts'
 
 const rows = [0.5, -2, 0, 3.25, 1, 0, -0.25, 7, 2, 5, -1, 0, 4, 8, 0.75, -6, 0, 1, 1.5, 2, -3, 9, 0, 6]
 
@@ -26,7 +27,7 @@ async function expected(bytes: Uint8Array, shape: readonly number[]): Promise<nu
 
 async function read(bytes: Uint8Array): Promise<number[]> {
   const { model, values } = nn.importOnnx(bytes)
-  await using predictor = await nn.Predictor.open(model, values, { batchSize: 2 })
+  await using predictor = await Predictor.open(model, values, { batchSize: 2 })
   return [...(await predictor.predict(rows)).values]
 }
 
@@ -395,7 +396,7 @@ test.each([0, 1])('sums along a sound of 16,000 samples without a matrix, with e
   const nodes: FileNode[] = [['CumSum', ['x', 'axis'], ['y'], { exclusive }]]
   const { model, values } = nn.importOnnx(file({ nodes, inputs: { x: ['N', 16_000] }, integers: { axis: [1] } }))
   expect(model.numParameters).toBe(0)
-  await using predictor = await nn.Predictor.open(model, values, { batchSize: 1 })
+  await using predictor = await Predictor.open(model, values, { batchSize: 1 })
   const sums = (await predictor.predict(new Float32Array(16_000).fill(1))).values
   expect(sums.every((sum, at) => sum === at + 1 - exclusive)).toBe(true)
 })

@@ -12,6 +12,9 @@ import type { F32, I32 } from '../../base/memory/dtype.ts'
 import { u } from '../../base/rng.ts'
 import { compile } from '../runtime/compile.ts'
 import * as nn from '../index.ts'
+import { parameterLength } from '../parameter.ts'
+import { initialise } from '../initialise.ts'
+import { inferenceGraph } from '../training-graph.ts'
 
 const graph = { edges: [0, 1, 1, 2, 2, 3, 0, 4, 4, 5], nodes: 6, features: 5, classes: 3 }
 const words = { vocabulary: 30, width: 8, steps: 4, layers: 1, heads: 2, feedForward: 16 }
@@ -50,8 +53,8 @@ const models: readonly (readonly [nn.Model, number?])[] = [
 const folder = tempFolder('onnx')
 
 function initialised(model: nn.Model): Record<string, F32> {
-  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-  nn.initialise(model.parameters, 4, values)
+  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+  initialise(model.parameters, 4, values)
   for (const { name, update } of model.parameters) {
     // Moves the statistics away from their initial values. Variances stay positive.
     if (update === 'statistic') values[name] = Float32Array.from(values[name] ?? [], (value, i) => value + 0.3 * u(7, 1, 0, i))
@@ -67,7 +70,7 @@ async function compareWithFile(
   bytes: Uint8Array,
   batchSize: number,
 ) {
-  const inference = nn.inferenceGraph(model)
+  const inference = inferenceGraph(model)
   await using executable = await compile(inference, { batchSize })
   const fed: Record<string, ort.Tensor> = {}
   const bound: Record<string, F32 | I32> = {}

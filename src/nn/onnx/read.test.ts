@@ -4,6 +4,8 @@ import { describe, expect, test } from 'vitest'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import { compile } from '../runtime/compile.ts'
 import * as nn from '../index.ts'
+import { trainingGraph } from '../training-graph.ts'
+import { Predictor } from '../predictor.ts'
 
 interface Golden {
   readonly file: string
@@ -26,7 +28,7 @@ function distance(a: ArrayLike<number>, b: ArrayLike<number>): number {
 test.each(['onnx-lstm.onnx', 'onnx-gru.onnx'])('%s: a training step lowers the loss', async (file) => {
   const { model, values } = nn.importOnnx(bytesOf(file))
   const { input } = golden.find((each) => each.file === file) as Golden
-  const graph = nn.trainingGraph(model, 'cross-entropy')
+  const graph = trainingGraph(model, 'cross-entropy')
   const batchSize = 3
   await using executable = await compile(graph, { batchSize })
   const arrays: Record<string, F32 | I32> = {
@@ -61,7 +63,7 @@ describe.each(golden)('importOnnx $file', ({ file, input, inputShape, output, ou
   const { model, values } = imported
 
   test('gives the same outputs as the program that exported it', async () => {
-    await using predictor = await nn.Predictor.open(model, values, { batchSize: 3 })
+    await using predictor = await Predictor.open(model, values, { batchSize: 3 })
     const { values: scores, shape } = await predictor.predict(input)
     expect(shape).toEqual(outputShape)
     expect(distance(output, scores)).toBeLessThan(1e-5)
@@ -81,7 +83,7 @@ describe.each(golden)('importOnnx $file', ({ file, input, inputShape, output, ou
   })
 
   test('can be trained', () => {
-    const graph = nn.trainingGraph(model, 'mean-squared-error')
+    const graph = trainingGraph(model, 'mean-squared-error')
     const names = graph.outputs.map(({ name }) => name)
     for (const spec of model.parameters) {
       if (spec.update !== 'nothing') expect(names).toContain(`gradient:${spec.name}`)

@@ -6,6 +6,9 @@ import { u } from '../../base/rng.ts'
 import { compile } from '../runtime/compile.ts'
 import { type messages, onnx } from '../../base/files/onnx-proto.ts'
 import * as nn from '../index.ts'
+import { parameterLength } from '../parameter.ts'
+import { initialise } from '../initialise.ts'
+import { inferenceGraph, trainingGraph } from '../training-graph.ts'
 
 const everything = nn.model('everything', { image: [2, 9, 8] }, ({ image }) => {
   let h = nn.conv2d(image, 4, 3, { name: 'c1', padding: 1, stride: 2 })
@@ -17,8 +20,8 @@ const everything = nn.model('everything', { image: [2, 9, 8] }, ({ image }) => {
 })
 
 function initialised(model: nn.Model, seed = 4): Record<string, Float32Array> {
-  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
-  nn.initialise(model.parameters, seed, values)
+  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
+  initialise(model.parameters, seed, values)
   return values
 }
 
@@ -32,7 +35,7 @@ describe('exportOnnx', () => {
       const [input, shape] = Object.entries(model.inputs)[0] as [string, readonly number[]]
       expect(session.inputNames).toEqual([input])
       for (const batchSize of [1, 3]) {
-        await using executable = await compile(nn.inferenceGraph(model), { batchSize, driver: 'reference' })
+        await using executable = await compile(inferenceGraph(model), { batchSize, driver: 'reference' })
         const x = Float32Array.from({ length: batchSize * shape.reduce((a, b) => a * b, 1) }, (_, i) => u(1, 1, 0, i) - 0.5)
         const ours = new Float32Array(executable.outputs[0]?.length ?? 0)
         const parameters = Object.fromEntries(Object.entries(values).map(([name, array]) => [`param:${name}`, array as F32]))
@@ -61,7 +64,7 @@ describe('importOnnx', () => {
     const { model, values: read } = nn.importOnnx(nn.exportOnnx(everything, values))
     expect(model.toJSON()).toEqual(everything.toJSON())
     expect(read).toEqual(values)
-    expect(nn.trainingGraph(model, 'mean-squared-error')).toEqual(nn.trainingGraph(everything, 'mean-squared-error'))
+    expect(trainingGraph(model, 'mean-squared-error')).toEqual(trainingGraph(everything, 'mean-squared-error'))
   })
 
   test('rejects invalid, empty and truncated files', () => {
@@ -75,7 +78,7 @@ describe('importOnnx', () => {
 describe('an exported file that another program has rewritten', () => {
   const model = nn.mlp([2, 3, 2])
   const values = Object.fromEntries(
-    model.parameters.map((spec) => [spec.name, Float32Array.from({ length: nn.parameterLength(spec) }, (_, i) => Math.cos(2 * i))]),
+    model.parameters.map((spec) => [spec.name, Float32Array.from({ length: parameterLength(spec) }, (_, i) => Math.cos(2 * i))]),
   )
   const rewritten = (change: (graph: messages.IGraphProto) => void): Uint8Array => {
     const file = onnx.ModelProto.decode(nn.exportOnnx(model, values))

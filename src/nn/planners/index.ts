@@ -2,4 +2,4 @@
 export type { MachineType } from './machine-types.ts'
 export { type LayerKind, type NetworkLayer, networkLayers } from './network.ts'
 export type { Cut, LayerShare, Machines, Side, SpreadPlan } from './plan.ts'
-export { type PlannedLayers, type PlannerName, plannerNames, spreadLayers } from './table.ts'
+export { type PlannedLayers, type PlannerName, spreadLayers } from './table.ts'

@@ -3,8 +3,9 @@ import { bindBatch } from '../graph/bind.ts'
 import { valueTypes } from '../graph/graph.ts'
 import * as nn from '../index.ts'
 import { threadsForNode, threadsForSession } from './threads-for.ts'
+import { inferenceGraph } from '../training-graph.ts'
 
-const forward = (model: nn.Model, batchSize: number) => bindBatch(nn.inferenceGraph(model), batchSize)
+const forward = (model: nn.Model, batchSize: number) => bindBatch(inferenceGraph(model), batchSize)
 
 test('a session gets several threads only if one of its operators is large', () => {
   expect(threadsForSession(forward(nn.mlp([4, 64, 2]), 32), 4)).toBe(1)

@@ -11,7 +11,8 @@ import {
   kindOf,
 } from '../../systems/reinforcement/parts/agent-form.ts'
 import type { EnvironmentInfo } from '../../systems/reinforcement/parts/environment.ts'
-import { type AnySystem, type RoleSystem, systems } from '../../systems/index.ts'
+import { systems } from '../../systems/index.ts'
+import type { AnySystem, RoleSystem } from '../../systems/define.ts'
 
 type Options = Readonly<Record<string, unknown>>
 

@@ -2,9 +2,10 @@ import { expect, it } from 'vitest'
 import { machineMemory } from '../../base/memory/machine.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { trainingNeeds } from '../../engine/trainer/train-rank.ts'
-import { mlp, optim } from '../../nn/index.ts'
+import { mlp } from '../../nn/index.ts'
 import { planTraining } from '../prepare/train-plan.ts'
 import { planMemory } from './plan-memory.ts'
+import { optim } from '../../nn/optim.ts'
 
 it('refuses a step that exceeds the free memory, unless it may have shorter texts', () => {
   const rows = fromArrays({ features: new Float32Array(128), rowShape: [2], target: new Float32Array(64) })

@@ -5,7 +5,7 @@ import { formOf, specsOf } from '../../engine/exchange/coded-sum.ts'
 import { ConfigError, MemoryError, TuttiError } from '../../base/errors.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import type { FabricName } from '../../fabric/launch.ts'
-import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
+import { findSystem, systems } from '../../systems/index.ts'
 import { learnsInStep } from '../../engine/sharding/one-replica.ts'
 import { takeTurn } from '../../nn/runtime/turn.ts'
 import type { Spread } from '../launch/spread.ts'
@@ -18,6 +18,7 @@ import { recoveryOf } from '../../systems/recovery.ts'
 import { requireModelFits, trainingMemory } from '../launch/training-limits.ts'
 import type { SpreadJob } from './piece-costs.ts'
 import type { Plan, PlanSpec } from './plan.ts'
+import type { AnySystem } from '../../systems/define.ts'
 
 export interface Candidate extends SpreadJob {
   readonly system: AnySystem

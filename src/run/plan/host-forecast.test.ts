@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest'
 import { upTo } from '../../base/up-to.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
-import { optim } from '../../nn/index.ts'
 import { mlp } from '../../nn/models/mlp.ts'
 import { candidatesFor, preparedFor } from './candidates.ts'
 import { choiceOf } from './choice.ts'
@@ -13,6 +12,7 @@ import { affordable, piecesOf, samplePiece } from './piece-costs.ts'
 import { spreadFor } from './placements.ts'
 import { withinMemory } from './plan-on-hosts.ts'
 import { rankWays } from './rank-ways.ts'
+import { optim } from '../../nn/optim.ts'
 
 const data = fromArrays({ features: new Float32Array(8192 * 8), rowShape: [8], target: new Float32Array(8192) })
 

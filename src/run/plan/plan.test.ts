@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { cnn3d } from '../../nn/models/cnn3d.ts'
-import { optim } from '../../nn/index.ts'
 import { valueSizes } from '../../engine/program/frames.ts'
 import { planTraining } from '../prepare/train-plan.ts'
 import { fullestRankBytes } from './rank-ways.ts'
+import { optim } from '../../nn/optim.ts'
 
 it('fullestRankBytes counts 1/S of the activations plus halos if S workers split each image', () => {
   const rows = 8

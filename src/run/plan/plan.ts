@@ -4,7 +4,6 @@ import { signalOf, throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { warningScope } from '../../base/warn.ts'
 import type { LinkShape } from '../../fabric/launch.ts'
-import type { AnySystem } from '../../systems/index.ts'
 import { simulate } from '../../engine/dry-run/simulate.ts'
 import type { RunOptions, SpreadOptions, TrainSpec } from '../options/spec.ts'
 import { type Spread, warnOfUnusedAccess, workersOf } from '../launch/spread.ts'
@@ -17,6 +16,7 @@ import { type Candidates, candidatesFor, learnsAsOne, type Prepared, preparedFor
 import { isOnHosts, placementsOf } from './placements.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
 import { rankWays } from './rank-ways.ts'
+import type { AnySystem } from '../../systems/define.ts'
 
 export { learnsAsOne, planned } from './candidates.ts'
 

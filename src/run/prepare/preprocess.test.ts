@@ -7,6 +7,7 @@ import { StandardScaler } from '../../data/preprocessing/standard-scaler.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { preprocess } from './preprocess.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { optim } from '../../nn/optim.ts'
 
 const featureNames = ['size', 'price']
 const rows = fromArrays({
@@ -19,7 +20,7 @@ const rows = fromArrays({
 })
 /** Lacks a class, and has its columns in another order. */
 const other = fromArrays({ features: [[300, 2]], featureNames: featureNames.toReversed(), target: ['yes'] })
-const rest = { model: nn.mlp([2, 2]), optimizer: nn.optim.adam(), until: { steps: 1 } }
+const rest = { model: nn.mlp([2, 2]), optimizer: optim.adam(), until: { steps: 1 } }
 
 test.each<[string, Omit<TrainSpec, 'optimizer' | 'until' | 'model'>]>([
   ['scaled rows', { data: standardise(rows) }],

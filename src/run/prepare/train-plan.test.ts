@@ -7,6 +7,7 @@ import type { TrainSpec } from '../options/spec.ts'
 import { planAgent } from '../agents/train-agent.ts'
 import { planTraining } from './train-plan.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { optim } from '../../nn/optim.ts'
 
 const clicks = nn.model('clicks', { x: [2] }, ({ x }) => nn.dense(x, 1))
 const words = nn.model('words', { tokens: { shape: [2], dtype: 'int32' } }, ({ tokens }) =>
@@ -24,7 +25,7 @@ const texts = (tokens: number[]) =>
 const spec = (tokens: number[], changes: Partial<TrainSpec> = {}): TrainSpec => ({
   model: words,
   data: texts(tokens),
-  optimizer: nn.optim.sgd({ learningRate: 0.1 }),
+  optimizer: optim.sgd({ learningRate: 0.1 }),
   globalBatchSize: 2,
   until: { steps: 1 },
   ...changes,

@@ -1,5 +1,6 @@
 /** A custom system for networks, written for 0.3.0. It has a broker, to which it never connects, and an option that was added later. */
-import { defineRoleSystem, layOutLearning, learningIn, LocalTraining, option, type OptionSpecs, upTo } from 'tutti/systems'
+import { defineRoleSystem, layOutLearning, learningIn, LocalTraining, option, type OptionSpecs } from 'tutti/systems'
+import { upTo } from '../../../src/base/up-to.ts'
 
 /** The system with further options, as a later version of this file would have them. */
 export const withOptions = (added: OptionSpecs) =>

@@ -1,5 +1,6 @@
 /** A custom system with roles, written for 0.3.0. It loads the four files that `loadAbove` could load, and calls what they export. */
-import { defineRoleSystem, loadAbove, type Site } from 'tutti/systems'
+import { defineRoleSystem, type Site } from 'tutti/systems'
+import { loadAbove } from '../../../src/systems/load-above.ts'
 
 interface Trials {
   trialRunner(site: Site, setup: object): (trial: object) => Promise<{ readonly scores: readonly number[] }>

@@ -17,6 +17,7 @@ import { hasMpi } from '../../contracts/built.ts'
 import { slow, slowExcept } from '../../slow.ts'
 import { mapReduceBytes } from '../map-reduce-bytes.ts'
 import { messageBytes, summedBytes } from '../traffic.ts'
+import { fromBaskets } from '../../../src/data/convert/from-baskets.ts'
 
 interface Case {
   readonly options: object
@@ -167,7 +168,7 @@ describe.each(ids)('%s', (system) => {
   })
 
   it('resumes after any pass', slow, async () => {
-    const rows = data.fromBaskets(baskets)
+    const rows = fromBaskets(baskets)
     const spec = { system, data: rows, fabric: 'virtual', workers: p, systemOptions: { minSupport: 0.03 } } as const
     const out = mkdtempSync(join(tmpdir(), 'tutti-association-'))
     let last = await run({ ...spec, out, maxSteps: 1 })

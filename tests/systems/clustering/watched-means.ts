@@ -1,6 +1,6 @@
 /** The code of km-private, with workers that keep a copy of all their messages, or that cheat. */
 import { clusterOver, kmPrivate } from '../../../dist/systems/clustering/km-private.js'
-import { defineRecord, defineRoleSystem, type Links, option, provenLinks, type Site } from '../../../dist/systems/index.js'
+import { defineRecord, defineRoleSystem, type Links, option, provenLinks, type Site } from 'tutti/systems'
 
 /** A message as the fabric carries it, or, with `isPlain`, as its receiver reads it after decryption. */
 export const copies = defineRecord('copies', { isPlain: 'boolean', from: 'int32', to: 'int32', tag: 'int32', bytes: 'uint8[]' })

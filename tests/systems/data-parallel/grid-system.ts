@@ -1,4 +1,5 @@
-import { defineRoleSystem, GridAverage, option } from '../../../dist/systems/index.js'
+import { defineRoleSystem, option } from 'tutti/systems'
+import { GridAverage } from '../../../src/engine/roles/grid-average.ts'
 
 /** The initial numbers of a peer. */
 export const numbersOf = (rank: number): readonly number[] => Array.from({ length: 7 }, (_, i) => Math.fround(Math.sin(3 * rank + i)))

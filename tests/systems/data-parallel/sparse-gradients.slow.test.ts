@@ -5,6 +5,7 @@ import { data, nn, optim, train, type TrainRun, type TrainSpec } from '../../../
 import { distance, flat, sameBits } from '../small-run.ts'
 import { bytesIn } from '../traffic.ts'
 import { slow, slowExcept } from '../../slow.ts'
+import { trainingGraph } from '../../../src/nn/training-graph.ts'
 
 const ids = 300
 const clicks = await data.load('ctr', { rows: 400, testRows: 50 })
@@ -45,7 +46,7 @@ function run(whole: boolean, spec: Partial<TrainSpec>): Promise<TrainRun> {
 const two = { fabric: 'virtual', workers: 2 } as const
 
 it('the test models have sparse and dense gradients as intended', () => {
-  const [inRows, whole] = [false, true].map((each) => graph.sparseRows(nn.trainingGraph(model(each), 'binary-cross-entropy'), 12).uses)
+  const [inRows, whole] = [false, true].map((each) => graph.sparseRows(trainingGraph(model(each), 'binary-cross-entropy'), 12).uses)
   expect(inRows?.map(({ parameter }) => parameter)).toEqual(['fields', 'wide'])
   expect(whole).toEqual([])
 })

@@ -1,8 +1,8 @@
 /** The QR decomposition of tall matrices, and the estimators that solve from it. */
 import { describe, expect, it } from 'vitest'
 import { data, fit as fitSystem, IncrementalPCA, Lasso, LinearRegression, PCA, Ridge, TruncatedSVD } from '../../../dist/index.js'
-import { rng } from '../../../dist/systems/index.js'
 import { slow, slowExcept } from '../../slow.ts'
+import { rng } from '../../../dist/base/rng.js'
 
 const tsqr = { system: 'la-tsqr', workers: 5, fabric: 'virtual' } as const
 const usual = { fabric: 'virtual' } as const

@@ -2,10 +2,12 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, readRun, type RunRecord, schedule, train, type TrainRun, type TrainSpec } from '../../../dist/index.js'
-import { epsilonOf, maskingStages, systems } from '../../../dist/systems/index.js'
+import { systems } from '../../../dist/systems/index.js'
 import { slow, slowExcept } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { messageBytes } from '../traffic.ts'
+import { epsilonOf } from 'tutti/systems'
+import { maskingStages } from '../../../src/engine/privacy/masking.ts'
 
 const waveform = await data.load('waveform-21', { rows: 240, testRows: 60 })
 const folder = tempFolder('federated')

@@ -1,4 +1,4 @@
-import { ConfigError, defineRoleSystem, mapReduce, mapReduceJob, option } from '../../../dist/systems/index.js'
+import { ConfigError, defineRoleSystem, mapReduce, mapReduceJob, option } from 'tutti/systems'
 
 export const splits = 6
 export const keys = 5

@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { data, fit as fitSystem, matmul, type RunRecord } from '../../../dist/index.js'
-import { blockRange, rng } from '../../../dist/systems/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow, slowExcept } from '../../slow.ts'
+import { blockRange } from 'tutti/systems'
+import { rng } from '../../../dist/base/rng.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'products-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -3,9 +3,10 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { data, nn, optim, planners, type TrainRun, type TrainSpec } from '../../../dist/index.js'
+import { data, nn, optim, type TrainRun, type TrainSpec } from '../../../dist/index.js'
 import { slow, slowExcept } from '../../slow.ts'
 import { distance, run } from '../small-run.ts'
+import { plannerNames } from '../../../src/nn/planners/table.ts'
 
 const images = data.fromArrays({
   features: Float32Array.from({ length: 100 * 36 }, (_, i) => Math.sin(i * i)),
@@ -50,7 +51,7 @@ it.each([
   expect(last).toBeCloseTo(losses.at(-1)!, 4)
 })
 
-it.each(planners.plannerNames)('the plan of %s', slow, async (planner) => {
+it.each(plannerNames)('the plan of %s', slow, async (planner) => {
   expect(distance(await planned(planner), serial)).toBeLessThan(1e-5)
 })
 

@@ -4,11 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim } from '../../../dist/index.js'
-import { defineSystem, type ProgramSystem, systems } from '../../../dist/systems/index.js'
+import { systems } from '../../../dist/systems/index.js'
 import { withReplaced } from '../../../src/engine/program/program.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
 import { slow, slowExcept } from '../../slow.ts'
+import { defineSystem } from 'tutti/systems'
+import type { ProgramSystem } from '../../../src/systems/define.ts'
 
 const rows = 60
 const waves = (rowShape: readonly number[]) => {

@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { nn, optim } from '../../../dist/index.js'
-import { applyUpdate, defineSystem, greedyStagesOf, trainingProgram } from '../../../dist/systems/index.js'
 import { distance, run, sameBits } from '../small-run.ts'
 import { slow } from '../../slow.ts'
+import { applyUpdate, defineSystem, trainingProgram } from 'tutti/systems'
+import { greedyStagesOf } from '../../../src/engine/sharding/greedy-stages.ts'
 
 const spec = {
   system: 'dgl',

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { data, fit as fitSystem, MatrixFactorization } from '../../../dist/index.js'
-import { rng } from '../../../dist/systems/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow } from '../../slow.ts'
+import { rng } from '../../../dist/base/rng.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'dsgd-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -1,7 +1,10 @@
 /** A policy server whose actors count their steps, so that it can tell whether an unroll and its memory belong together. */
 import { type EnvironmentSpec, nn } from '../../../dist/index.js'
-import { defineRoleSystem, layOutNetwork, Network, rl } from '../../../dist/systems/index.js'
 import { stateOf } from '../../engine/message-systems.ts'
+import { defineRoleSystem, layOutNetwork, Network } from 'tutti/systems'
+import { EpsilonGreedy } from '../../../dist/systems/reinforcement/parts/acting/epsilon-greedy.js'
+import { PolicyServer } from '../../../dist/systems/reinforcement/parts/acting/policy-server.js'
+import { ServedActor } from '../../../dist/systems/reinforcement/parts/acting/served-actor.js'
 
 /** The observation is 1000 · rank + the number of steps so far. */
 function counterOf(rank: number): EnvironmentSpec {
@@ -29,9 +32,9 @@ export const counting = defineRoleSystem({
   roles: {
     *learner(site) {
       const network = new Network(summing, site.memory, site.kernels, 1)
-      const behaviourOf = () => new rl.EpsilonGreedy(2, [0], site.rng(1))
+      const behaviourOf = () => new EpsilonGreedy(2, [0], site.rng(1))
       const noExam = { noteLag: () => {}, noteEpisodes: () => {} }
-      const server = new rl.PolicyServer(site, counterOf(0), network, noExam, { environments: 1, unroll: 3, overlap: 1, behaviourOf })
+      const server = new PolicyServer(site, counterOf(0), network, noExam, { environments: 1, unroll: 3, overlap: 1, behaviourOf })
       const seen: Seen = []
       while (seen.length < site.maxSteps) {
         const { unroll, memory } = yield* server.unroll()
@@ -44,7 +47,7 @@ export const counting = defineRoleSystem({
     /** Rank 1 never asks for an action. The first actor with rank 2 fails in its second unroll. */
     *actor(site) {
       if (site.rank === 1) return
-      const actor = yield* rl.ServedActor.open(site, counterOf(site.rank), { environments: 1, stepMs: 100 }, site.rng(1))
+      const actor = yield* ServedActor.open(site, counterOf(site.rank), { environments: 1, stepMs: 100 }, site.rng(1))
       for (let steps = 1; (yield* actor.step()) !== undefined; steps++)
         if (site.rank === 2 && site.life === 0 && steps === 6) throw new Error('the simulator broke')
     },

@@ -1,7 +1,7 @@
 /** A system whose actors send numbered unrolls, so that the learner can tell which ones were lost or damaged. */
 import { threadId } from 'node:worker_threads'
-import { defineRoleSystem, option, rl, type Site } from '../../../dist/systems/index.js'
 import { stateOf } from '../../engine/message-systems.ts'
+import { defineRoleSystem, option, rl, type Site } from 'tutti/systems'
 
 /** Unrolls and parameters are larger than the outbox, so each message has many pieces. */
 const [outboxBytes, length] = [2048, 1500]

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, nn, train } from '../../../dist/index.js'
-import { learnedDistance } from '../../../dist/systems/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { slow } from '../../slow.ts'
 import { messageBytes, summedBytes } from '../traffic.ts'
+import { learnedDistance } from 'tutti/systems'
 
 const folder = mkdtempSync(join(tmpdir(), 'policy-gradients-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -99,7 +99,8 @@ const withoutQidNote = (data: Dataset): Dataset => changeDataset(data, { assumed
 
 /** Undefined unless `from` is the id of a built-in dataset. */
 async function loadListed(from: string, settings: RunSettings, output: Output, check: RoomCheck): Promise<Dataset | undefined> {
-  const { datasetIds, load } = await import('../../../data/index.ts')
+  const { datasetIds } = await import('../../../data/registry/registry.ts')
+  const { load } = await import('../../../data/registry/load.ts')
   const id = existsSync(from) ? undefined : datasetIds.find((known) => known === from)
   if (!id) return undefined
   refuseForListed('fit', settings)

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { withoutWarnings } from '../../../base/warn.ts'
-import { datasetIds } from '../../../data/index.ts'
 import { isAddress } from '../../../base/text/address.ts'
 import { readUserFile } from '../../files/load-data.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import type { Output } from '../../terminal/output.ts'
+import { datasetIds } from '../../../data/registry/registry.ts'
 
 /** Reads the first rows of a local table, so that a wrong file or column is reported before the job has waited in the queue. */
 export async function checkTable(settings: RunSettings, output: Output): Promise<void> {

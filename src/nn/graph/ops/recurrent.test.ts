@@ -9,6 +9,7 @@ import { bindBatch } from '../bind.ts'
 import { GraphBuilder, type Value } from '../builder.ts'
 import type { Graph } from '../graph.ts'
 import { bucket } from '../transforms/bucket.ts'
+import { trainingGraph } from '../../training-graph.ts'
 
 const model = (kind: 'lstm' | 'gru', hasState: boolean): nn.Model =>
   nn.model(kind, { tokens: { shape: [4], dtype: 'int32' } }, ({ tokens }) => {
@@ -63,7 +64,7 @@ describe.each([
   ['gru', false],
   ['gru', true],
 ] as const)('%s, initial state from another layer: %s', (kind, hasState) => {
-  const graph = nn.trainingGraph(model(kind, hasState), 'cross-entropy')
+  const graph = trainingGraph(model(kind, hasState), 'cross-entropy')
 
   test.each(hasLibrary() ? (['onnxruntime', 'onednn'] as const) : (['onnxruntime'] as const))(
     'loss and gradients on %s match the float64 reference',

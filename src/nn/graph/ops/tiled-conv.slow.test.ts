@@ -6,6 +6,7 @@ import { u } from '../../../base/rng.ts'
 import { compile } from '../../runtime/compile.ts'
 import { planLayouts } from '../layouts.ts'
 import { chooseTile } from './tiled-conv.ts'
+import { trainingGraph } from '../../training-graph.ts'
 
 const unit = { stride: [1, 1], padding: [0, 0], dilation: [1, 1], groups: 1 } as const
 const image = (...shape: number[]) => ({ shape: ['batch', ...shape] as const, dtype: 'float32' as const })
@@ -28,7 +29,7 @@ describe('chooseTile', () => {
 
 /** Loss and gradients of a model on both backends, from the same reproducible inputs. */
 async function onBothDrivers(model: nn.Model, batchSize: number): Promise<Record<string, NumericArray>[]> {
-  const graph = nn.trainingGraph(model, 'cross-entropy')
+  const graph = trainingGraph(model, 'cross-entropy')
   return Promise.all(
     (['onnxruntime', 'reference'] as const).map(async (driver) => {
       await using executable = await compile(graph, { batchSize, driver })
@@ -69,7 +70,7 @@ describe('layouts', () => {
           h = nn.dropout(nn.relu(nn.dense(nn.flatten(nn.tanh(nn.avgPool(h, 2))), 40)), 0.5)
           return nn.dense(h, 3)
         })
-        const layouts = Object.values(planLayouts(nn.trainingGraph(model, 'cross-entropy')))
+        const layouts = Object.values(planLayouts(trainingGraph(model, 'cross-entropy')))
         expect(layouts).toContain('transposed')
         if (layouts.some((layout) => typeof layout === 'number')) tiled++
         const [ours, expected] = (await onBothDrivers(model, batchSize)) as [Record<string, NumericArray>, Record<string, NumericArray>]

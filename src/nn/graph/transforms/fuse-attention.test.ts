@@ -9,6 +9,8 @@ import { backward } from '../grad.ts'
 import type { Graph } from '../graph.ts'
 import { workingBytes } from '../working-bytes.ts'
 import { fuseAttention } from './fuse-attention.ts'
+import { trainingGraph, evaluationGraph, inferenceGraph } from '../../training-graph.ts'
+import { parameterLength } from '../../parameter.ts'
 
 const isFused = ({ nodes }: Graph): boolean => nodes.some(({ op }) => op === 'attention')
 
@@ -47,7 +49,7 @@ test.each([
 test('memory grows linearly with the length, with both masks and dropout', () => {
   const size = { sourceVocabulary: 5, targetVocabulary: 5, width: 8, layers: 1, dropout: 0.1 }
   const models = [1024, 4096].map((steps) => nn.transformerSeq2seq({ ...size, sourceSteps: steps, targetSteps: steps }))
-  for (const graphOf of [nn.trainingGraph, nn.evaluationGraph]) {
+  for (const graphOf of [trainingGraph, evaluationGraph]) {
     const [short, long] = models.map((model) => workingBytes(graphOf(model, 'cross-entropy'), 1))
     expect(long / short).toBeCloseTo(4, 1)
   }
@@ -55,8 +57,8 @@ test('memory grows linearly with the length, with both masks and dropout', () =>
 
 test('a shortened model is fused while it is long, and a file has only standard operators', () => {
   const model = nn.transformerLm({ vocabulary: 5, width: 8, layers: 1, steps: 600 })
-  expect([512, 500].map((steps) => isFused(nn.inferenceGraph(shorten(model, steps))))).toEqual([true, false])
-  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
+  expect([512, 500].map((steps) => isFused(inferenceGraph(shorten(model, steps))))).toEqual([true, false])
+  const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
   expect(Buffer.from(exportOnnx(model, values)).includes('FusedMatMul')).toBe(false)
 })
 

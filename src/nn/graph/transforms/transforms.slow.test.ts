@@ -17,11 +17,9 @@ import { hasLibrary } from '../../runtime/onednn/library.ts'
 import { bindShape, checkGraph, elementCount, type Graph, isBatchDim } from '../graph.ts'
 import { backwardOrder, bucket } from './bucket.ts'
 import { cut, type Cut } from './cut.ts'
-import { delay, firstTick } from './delay.ts'
 import { addingUp, micro, summedPrefix } from './micro.ts'
 import { remat } from './remat.ts'
 import { simplify } from './simplify.ts'
-import { version, versionedName } from './version.ts'
 import { slowExcept } from '../../../../tests/slow.ts'
 
 type Arrays = Record<string, NumericArray>
@@ -204,78 +202,6 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
     }
   })
 
-  test('a segment reads the version of the parameters that it is bound to', async () => {
-    const pieces = cut(whole, subject.boundaries[0])
-    const versioned = pieces.segments.map(({ graph, direction }) => version(graph, direction === 'forward' ? 'latest' : 'stashed'))
-    const bind = (stashed: (values: NumericArray) => NumericArray): Arrays => {
-      const own: Arrays = { ...arrays }
-      for (const { name } of subject.model.parameters) {
-        const values = arrays[`param:${name}`]
-        own[versionedName(name, 'latest')] = values
-        own[versionedName(name, 'stashed')] = stashed(values)
-      }
-      return own
-    }
-    expectSameBits(
-      await run(
-        versioned,
-        bind((values) => values),
-      ),
-      expected,
-      whole,
-    )
-    // With halved weights in the backward pass, the loss is unchanged, and the gradient is halved by every layer that it passes.
-    const halved = await run(
-      versioned,
-      bind((values) => values.map((value) => value / 2)),
-    )
-    expect(halved.loss).toEqual(expected.loss)
-    const first = `gradient:${subject.model.parameters[0]?.name}`
-    expect(halved[first]).not.toEqual(expected[first])
-  })
-
-  test('a delayed edge delivers the value that was written depth ticks earlier', async () => {
-    const pieces = cut(whole, subject.boundaries[0])
-    const still = delay(pieces, () => 0)
-    expect(firstTick(still)).toEqual(pieces.segments.map(() => 0))
-    // Errors are delayed by two ticks per stage, so the gradients of stage k are 2·(K − 1 − k) ticks old.
-    const late = delay(pieces, ({ kind }) => (kind === 'error' ? 2 : 0))
-    const last = subject.boundaries[0]?.length as number
-    expect(firstTick(late)).toEqual(pieces.segments.map(({ stage, direction }) => (direction === 'backward' ? 2 * (last - stage) : 0)))
-    const queues = new Map<string, NumericArray[]>()
-    const feature = whole.inputs.find(({ name }) => name in subject.model.inputs)?.name as string
-    const ticks = await Promise.all(
-      [0, 1, 2].map(async (tick) => {
-        const moved = arrays[feature].map((value) => (subject.vocabulary === undefined ? value + tick / 8 : value)) as NumericArray
-        return { moved, ofWhole: await run([whole], { ...arrays, [feature]: moved }) }
-      }),
-    )
-    for (const [tick, { moved }] of ticks.entries()) {
-      let all: Arrays = { ...arrays, [feature]: moved }
-      for (const [s, { graph }] of late.segments.entries()) {
-        if (tick < firstTick(late)[s]) continue
-        const arrived = Object.fromEntries(
-          late.edges
-            .filter(({ to, depth }) => depth > 0 && to.includes(s))
-            .map(({ name, depth }) => [name, queues.get(name)?.[tick - depth] as NumericArray]),
-        )
-        const result = await run([graph], { ...all, ...arrived })
-        for (const { name } of graph.outputs) {
-          const values = result[name].slice()
-          queues.set(name, [...(queues.get(name) ?? []), values])
-          all = { ...all, [name]: values }
-        }
-      }
-    }
-    const error = late.edges.find(({ kind, source }) => kind === 'error' && source === last)
-    expect(queues.get(error?.name ?? '')).toHaveLength(3)
-    // The last stage works on the current batch, so its gradients equal those of the uncut graph.
-    const own = late.segments.find(({ stage, direction }) => stage === last && direction === 'backward')
-    for (const { name } of own?.graph.outputs ?? []) {
-      if (name.startsWith('gradient:')) expect(queues.get(name)?.at(-1), name).toEqual(ticks[2]?.ofWhole[name])
-    }
-  })
-
   test('simplify gives bit-identical results', async () => {
     const simpler = simplify(whole)
     expect(simpler.nodes.length).toBeLessThanOrEqual(whole.nodes.length)
@@ -361,9 +287,8 @@ describe('errors', () => {
     expect(() => cut(whole, ['c5', 'c3'])).toThrow('cut: c3 does not come after c5 — expected layers in the order of the model')
   })
 
-  test('micro and delay reject invalid counts', () => {
+  test('micro rejects invalid counts', () => {
     for (const m of [0, 5, 1.5]) expect(() => micro(whole, 4, m)).toThrow(ConfigError)
-    expect(() => delay(cut(whole, ['c5']), () => -1)).toThrow(ConfigError)
   })
 
   test('bucket rejects missing, repeated and unknown parameters', () => {

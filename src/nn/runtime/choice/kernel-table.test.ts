@@ -8,10 +8,11 @@ import { findLibrary } from '../onednn/library.ts'
 import { anchorsOf } from '../onednn/rules/table.ts'
 import { choosePlan } from './choose-plan.ts'
 import { evictedOperands, fasterBackend, isPacked } from './kernel-table.ts'
+import { trainingGraph } from '../../training-graph.ts'
 
 const folder = tempFolder('table')
 const library = findLibrary()
-const graphOf = (model: nn.Model) => nn.trainingGraph(model, 'cross-entropy')
+const graphOf = (model: nn.Model) => trainingGraph(model, 'cross-entropy')
 
 describe('the table of kernels', () => {
   const backends = (model: nn.Model, version = '2.6.3') =>

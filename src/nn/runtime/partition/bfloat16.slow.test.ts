@@ -7,6 +7,7 @@ import { u } from '../../../base/rng.ts'
 import type { CpuPrecision } from '../choice/driver-plan.ts'
 import { findLibrary } from '../onednn/library.ts'
 import { compilePartitioned } from './partitioned.ts'
+import { trainingGraph } from '../../training-graph.ts'
 
 const library = findLibrary()
 const isSupported = !('problem' in library) && library.instructions.bfloat16
@@ -78,7 +79,7 @@ describe.runIf(isSupported)('bfloat16', () => {
     ['a GRU', nn.gruLm({ vocabulary: 7, width: 32, steps: 5 })],
     ['a convolutional network', image],
   ])('the gradients of %s are close to those in float32', async (_, model) => {
-    const graph = bindBatch(nn.trainingGraph(model, 'cross-entropy'), 4)
+    const graph = bindBatch(trainingGraph(model, 'cross-entropy'), 4)
     const difference = distance(await outputsOf(graph, 'bfloat16'), await outputsOf(graph, 'float32'))
     expect(difference).toBeGreaterThan(0)
     expect(difference).toBeLessThan(0.03)

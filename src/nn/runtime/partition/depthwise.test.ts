@@ -6,6 +6,7 @@ import * as nn from '../../index.ts'
 import { hasLibrary } from '../onednn/library.ts'
 import { evaluate } from '../reference.ts'
 import { compilePartitioned } from './partitioned.ts'
+import { trainingGraph } from '../../training-graph.ts'
 
 const between = (min: number, max: number) => fc.integer({ min, max })
 const layers = fc
@@ -24,7 +25,7 @@ test.skipIf(!hasLibrary())('wide depthwise filters get the gradients of the refe
     const model = nn.model('net', { image: [channels, height, width] }, ({ image }) =>
       nn.flatten(nn.conv2d(image, channels, size, { groups: channels, stride, padding })),
     )
-    const graph = bindBatch(nn.trainingGraph(model, 'mean-squared-error'), 2)
+    const graph = bindBatch(trainingGraph(model, 'mean-squared-error'), 2)
     await using executable = await compilePartitioned(graph, { intraOpThreads: 1 })
     const inputs = executable.inputs.map(({ name, length }, i) => [name, Float32Array.from({ length }, (_, j) => u(3, 1, i, j))])
     const outputs = executable.outputs.map(({ name, length }) => [name, new Float32Array(length)] as const)

@@ -16,6 +16,7 @@ import { hasLibrary } from '../onednn/library.ts'
 import { assignSides } from './assign.ts'
 import { planParts } from './parts.ts'
 import { compilePartitioned } from './partitioned.ts'
+import { trainingGraph, inferenceGraph } from '../../training-graph.ts'
 
 const options = { intraOpThreads: 1 }
 
@@ -240,7 +241,7 @@ describe.skipIf(skipsWithout('oneDNN', hasLibrary(), 'npm run setup installs it'
       const second = nn.relu(nn.add(nn.batchNorm(nn.conv2d(first, 16, 3, { name: 'c2', padding: 1, bias: false })), first))
       return nn.dense(nn.flatten(nn.avgPool(nn.conv2d(nn.maxPool(second, 2), 20, 3, { name: 'c3', padding: 1 }), 2)), 10, { name: 'out' })
     })
-    const whole = nn.trainingGraph(net, 'cross-entropy')
+    const whole = trainingGraph(net, 'cross-entropy')
     const arrays = (): Record<string, NumericArray> => ({})
     const runAll = async (graphs: readonly Graph[], known: Record<string, NumericArray>): Promise<Record<string, NumericArray>> => {
       for (const graph of graphs) {
@@ -273,7 +274,7 @@ describe.skipIf(skipsWithout('oneDNN', hasLibrary(), 'npm run setup installs it'
     ]
     for (const form of forms) {
       const model = nn.model('forward', { image: [2, 7, 6] }, ({ image }) => nn.flatten(conv(form(nn.relu(conv(image, 'stem'))), 'last')))
-      const graph = bindBatch(nn.inferenceGraph(model), 3)
+      const graph = bindBatch(inferenceGraph(model), 3)
       const feeds = Object.fromEntries(
         graph.inputs.map(({ name, shape }, i) => {
           const isVariance = name.endsWith('running_var')

@@ -5,10 +5,11 @@ import * as nn from '../../index.ts'
 import { u } from '../../../base/rng.ts'
 import { evaluate } from '../reference.ts'
 import { rewrite } from './rewrite.ts'
+import { trainingGraph } from '../../training-graph.ts'
 
 function graphOf(shape: readonly number[], layers: (image: nn.Tensor) => nn.Tensor): Graph {
   const model = nn.model('net', { image: shape }, ({ image }) => nn.dense(nn.flatten(layers(image)), 2, { name: 'out' }))
-  return bindBatch(nn.trainingGraph(model, 'mean-squared-error'), 2)
+  return bindBatch(trainingGraph(model, 'mean-squared-error'), 2)
 }
 
 /** Rewrites a graph, checks that its values stay the same, and returns the shapes of the nodes with one operator. */
