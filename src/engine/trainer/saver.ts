@@ -88,6 +88,7 @@ export class Saver {
     // Recurrent state is saved often. Without a barrier, the other ranks would count their wait for rank 0 as a part of the next step.
     if (job.model.carried && this.#goTogether) yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'checkpoint' })
     this.checkpoints.finished(rank.now())
+    this.#parts.device?.mirror.log.leaveOut()
   }
 
   #writeOwn(dir: string, step: number): void {

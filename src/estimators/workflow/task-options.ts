@@ -14,7 +14,9 @@ export function requireTaskOptions(options: WorkflowOptions): void {
   const { task, within, estimator, split, metric } = options
   if (within !== undefined && task !== 'ranking') throw new ConfigError('within: it names the queries of a ranking (add the task ranking)')
   if (options.device === 'gpu' && options.embed === undefined)
-    throw new ConfigError('device: estimators cannot use a GPU — expected a text encoder in embed, got none (leave out the device)')
+    throw new ConfigError(
+      'device: estimators cannot use a GPU — expected a text encoder in --embed, got none (leave out the device, or train a network with tutti run)',
+    )
   requireDeviceChoice('fit', options)
   if (task === undefined) return
   const { learns, model, heldOut, refused } = tasks[task]

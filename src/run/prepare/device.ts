@@ -1,6 +1,7 @@
 /** Checks the option `device` before any worker starts. */
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
+import { warn } from '../../base/warn.ts'
 import { hasOpenWorkers } from '../../fabric/host-choice.ts'
 import type { Graph } from '../../nn/graph/graph.ts'
 import type { Spread } from '../launch/spread.ts'
@@ -19,6 +20,7 @@ export function requireFitsDevice(spec: Partial<TrainSpec>): void {
     throw new ConfigError(
       faultText('train: recompute needs a GPU', 'the device gpu', 'cpu', 'leave it out, and save memory with microBatches'),
     )
+  if (device !== 'gpu' && spec.precision === 'tf32') warn('train: the run uses float32 instead of tf32, which only the device gpu has')
   if (device !== 'gpu') return
   const conflicts: [isGiven: boolean, option: string, reason: string][] = [
     [reproducible === true, 'reproducible', 'a GPU may add in another order in each run'],
@@ -29,10 +31,9 @@ export function requireFitsDevice(spec: Partial<TrainSpec>): void {
     [workers === automatic, 'workers auto', 'it would count the cores'],
   ]
   const [, option, reason] = conflicts.find(([isGiven]) => isGiven) ?? []
+  const fix = option === 'workers auto' ? 'give a number of workers' : 'leave one out'
   if (option)
-    throw new ConfigError(
-      faultText(`train: ${option} does not work on a GPU, because ${reason}`, 'one of the two', 'both', 'leave one out'),
-    )
+    throw new ConfigError(faultText(`train: ${option} does not work on a GPU, because ${reason}`, 'it or the device gpu', 'both', fix))
   if (hasOpenWorkers(spec))
     throw new ConfigError(
       faultText('train: tutti cannot count the GPUs of other hosts', 'a number of workers', 'none', 'set --workers to the number of GPUs'),

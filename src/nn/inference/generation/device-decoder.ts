@@ -1,4 +1,5 @@
 /** The decoder of a GPU. The weights and the key-value cache stay there, and a step returns only the logits of the likely tokens. */
+import { setImmediate } from 'node:timers/promises'
 import type { F32 } from '../../../base/memory/dtype.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
 import { upTo } from '../../../base/up-to.ts'
@@ -48,18 +49,21 @@ export class DeviceDecoder implements CachedDecoder {
     using unlessOpened = new DisposableStack()
     unlessOpened.defer(() => weights.release())
     const capacity = Math.max(leastCapacity, 2 ** Math.ceil(Math.log2(needed.capacity)))
-    const decoder = new DeviceDecoder(source, weights, { ...needed, capacity })
+    const sizes = { ...needed, capacity }
+    const clearing = weights.copy.program(`clear ${sizes.slots} ${capacity}`, () => lowerClearing(source.model, sizes, precision))
+    // The other programs block this thread for much longer, so the note about compiling gets its turn now.
+    await setImmediate()
+    const decoder = new DeviceDecoder(source, weights, sizes, clearing)
     unlessOpened.defer(() => decoder.#freeCaches())
     await decoder.#check(source, needed.capacity)
     unlessOpened.move()
     return decoder
   }
 
-  private constructor(source: Weighted, weights: SharedWeights<ModelOnDevice>, sizes: PassSizes) {
+  private constructor(source: Weighted, weights: SharedWeights<ModelOnDevice>, sizes: PassSizes, clearing: DeviceProgram) {
     const { model } = source
     const { mirror, precision } = weights.copy
     const key = `${sizes.slots} ${sizes.capacity}`
-    const clearing = weights.copy.program(`clear ${key}`, () => lowerClearing(model, sizes, precision))
     this.#programs = {
       prompt: weights.copy.program(`prompt ${key}`, () => lowerPass(model, sizes, precision, 'prompt')),
       step: weights.copy.program(`step ${key} ${sizes.topK}`, () => lowerPass(model, sizes, precision, 'step')),

@@ -111,7 +111,7 @@ export class DeviceLog {
     if (!this.#tell || this.#checks.length === 0) return
     const { name } = this.#device
     const error = Math.max(...this.#checks.map((checked) => checked.operatorError ?? checked.error))
-    const margin = error === 0 ? '' : ` within ${error.toExponential(0)}`
+    const margin = error === 0 ? '' : ` within a relative ${error.toExponential(0)}`
     const compared = this.#checks.some(({ operatorError }) => operatorError !== undefined) ? 'each operator' : `the first ${what}`
     const [device, cpu] = (['device', 'cpu'] as const).map((kind) =>
       sumOf(this.#checks.map(({ seconds }) => seconds?.[kind] ?? Number.NaN)),

@@ -29,6 +29,8 @@ function pythonPrefixes({ VIRTUAL_ENV, CONDA_PREFIX, PATH = '' }: NodeJS.Process
   return [...(onPath ? [dirname(onPath)] : []), join(homedir(), '.local'), '/usr/local']
 }
 
+export const namedPluginFix = `correct TUTTI_XLA_PLUGIN, or unset it and run ${installPlugin}`
+
 /** @throws {BackendError} BACKEND if there is no plugin */
 export function findPlugin(environment = process.env): string {
   const fix = `run ${installPlugin}, and check it with tutti doctor; or use the device cpu`
@@ -36,7 +38,10 @@ export function findPlugin(environment = process.env): string {
     throw new BackendError(faultText('gpu: there is no plugin for this system', 'Linux', process.platform, 'use the device cpu'))
   const named = environment['TUTTI_XLA_PLUGIN']
   if (named && existsSync(named)) return resolve(named)
-  if (named) throw new BackendError(faultText('gpu: TUTTI_XLA_PLUGIN names no file', 'a plugin of XLA', named, `correct it, or ${fix}`))
+  if (named)
+    throw new BackendError(faultText('gpu: TUTTI_XLA_PLUGIN names no file', 'a plugin of XLA', named, namedPluginFix), {
+      fix: namedPluginFix,
+    })
   const found = ownPlugin(environment) ?? pluginOfPip(environment)
   if (found !== undefined) return found
   const expected = "it in tutti's cache or in the active Python environment"

@@ -10,7 +10,7 @@ import { tellNativeCode } from '../../../base/memory/native-environment.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { upTo } from '../../../base/up-to.ts'
 import { deviceFault } from './device-fault.ts'
-import { installPlugin, loadNvidiaLibraries } from './find-plugin.ts'
+import { installPlugin, loadNvidiaLibraries, namedPluginFix } from './find-plugin.ts'
 
 /** The position of each function in the table of the plugin. */
 const entries = {
@@ -185,6 +185,7 @@ function tableOf(file: string): bigint {
     keepLoaded(file)
     return library.func('void *GetPjrtApi()')() as bigint
   } catch (error) {
-    throw new BackendError(faultText(`gpu: ${file} cannot be loaded`, 'a plugin of XLA', messageOf(error), installPlugin), {}, error)
+    const fix = process.env['TUTTI_XLA_PLUGIN'] ? namedPluginFix : installPlugin
+    throw new BackendError(faultText(`gpu: ${file} cannot be loaded`, 'a plugin of XLA', messageOf(error), fix), { fix }, error)
   }
 }

@@ -58,6 +58,8 @@ export async function checkOnCpu(
 ): Promise<Checked & { isConclusive: boolean }> {
   const { mirror, batchSize, precision = 'float32', update } = options
   const rows = affordableRows(graph, batchSize)
+  if (overrun(graph, rows) > smallShare)
+    mirror.log.tellOnce('comparing the model with the CPU; this can take a minute, and later runs skip it')
   const few = { ...options, batchSize: rows }
   if (overrun(graph, rows, mostOverrun) > 1) {
     const operatorError = await checkOperators(graph, { ...options, batchSize: 1 })
