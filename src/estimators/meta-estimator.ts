@@ -8,6 +8,7 @@ import type { Form } from './form.ts'
 import { type Labelled, type Rows, type Target, toDataset } from './matrix.ts'
 import { fromPlain, isModel, type ModelNotes, packModel, toPlain, unpackModel } from './registry.ts'
 import type { Pipeline } from './pipeline.ts'
+import { answerer, unusedColumns } from '../nn/inference/answerer.ts'
 import { seenOf } from './seen.ts'
 import type { AnyEstimator } from './table.ts'
 import { shareOutPasses } from '../run/prepare/use-workers.ts'
@@ -49,7 +50,12 @@ export abstract class MetaEstimator<Options extends object, Facts> extends Estim
     using _passes = shareOutPasses(x, how)
     const labelled = toDataset(this.constructor.name, x, y, this.task)
     throwIfAborted(how.signal)
-    return this.keep(await this.fitParts(labelled, how), seenOf(labelled, this.task))
+    const parts = await this.fitParts(labelled, how)
+    const seen = seenOf(labelled, this.task)
+    // The categories of a column that no member reads may be ids, which a saved model must not reveal.
+    const unused = unusedColumns(this.keep(parts, seen)[answerer]())
+    const columns = seen.columns?.map((column) => (column.words && unused.has(column.name) ? { ...column, words: [] } : column))
+    return this.keep(parts, { ...seen, ...(columns && { columns }) })
   }
 
   protected plan(): Plan {

@@ -17,8 +17,6 @@ import { isRowRule, type Part, requireNumbers, type Step } from './rule.ts'
 import { type ColumnInfo, type Table, tableOf } from './table.ts'
 import { keptTextsOf } from '../splits/kept-texts.ts'
 
-const mostUnusedWords = 10_000
-
 /**
  * Fits the steps of every part. All parts share each pass over the rows. Cross-fitted steps get their `training`.
  * @param large - The dataset of the table, if its splits are summarised
@@ -36,17 +34,14 @@ const hasWords = remembered((columns: readonly ColumnInfo[]) => columns.some(({ 
 
 function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInfo[] {
   if (!hasWords(table.columns)) return table.columns
-  const placesOf = (takesTexts: boolean): ReadonlySet<number> =>
-    new Set(parts.filter(({ steps }) => (steps[0]?.rule.takesTexts ?? false) === takesTexts).flatMap((part) => part.columns))
-  const [texts, others] = [placesOf(true), placesOf(false)]
-  // Categories are not stored for columns that are only vectorised as text, or for unused columns with very many ids.
-  const isDropped = ({ words }: ColumnInfo, at: number) => words && !others.has(at) && (texts.has(at) || words.length > mostUnusedWords)
+  // Only these columns keep their categories. Those of the others may be ids or whole texts, which a saved model must not reveal.
+  const coded = new Set(parts.filter(({ steps }) => !steps[0]?.rule.takesTexts).flatMap((part) => part.columns))
   return table.columns.map((column, at) => {
     const { declared, ...plain } = column
-    if (keptTextsOf(column.words) && others.has(at))
+    if (keptTextsOf(column.words) && coded.has(at))
       throw new DataError(`data: column ${column.name} has free text — expected categories for this model (list it in --categorical)`)
-    if (declared === 'id' || (declared === 'free text' && !others.has(at))) return { ...plain, words: [] }
-    return isDropped(column, at) ? { ...column, words: [] } : column
+    if (declared === 'id' || (declared === 'free text' && !coded.has(at))) return { ...plain, words: [] }
+    return column.words && !coded.has(at) ? { ...column, words: [] } : column
   })
 }
 

@@ -38,21 +38,23 @@ interface BackgroundJSON extends RowLayout {
 /**
  * Saves at most 100 random and 100 rare rows of `data` in a run folder, without their targets. It saves nothing for more than 4096 columns.
  * @param data - The training rows, before any preprocessing
+ * @param unused - The names of the columns that the model does not read. Their values are left out
  * @throws {ConfigError} {@link StorageError} if the file cannot be written
  */
-export function saveBackground(dir: string, data: Dataset): void {
+export function saveBackground(dir: string, data: Dataset, unused: ReadonlySet<string> = new Set()): void {
   const width = widthOf(data)
   if (width > mostColumns) return
   const found = withRareRows(sampleRows(rowsAtHand(data), backgroundSize), data)
   const listsOf = ({ rows, features }: Dataset): number[][] =>
     Array.from({ length: rows }, (_, row) => Array.from(features.values.subarray(row * width, (row + 1) * width)))
   const sample = listsOf(found.sample)
-  const rare = found.rare.map((group) => ({ ...group, rows: listsOf(group.rows) }))
+  const rare = found.rare.filter(({ column }) => !unused.has(column)).map((group) => ({ ...group, rows: listsOf(group.rows) }))
   const rows = [...sample, ...rare.flatMap((group) => group.rows)]
   const layout = layoutOf(found.sample)
   // The file must not name the categories of other rows, which may be ids or whole texts.
   const columns = layout.columns.map((column, at): ColumnInfo => {
     const { words } = column
+    if (unused.has(column.name)) for (const row of rows) row[at] = Number.NaN
     if (!words) return column
     const codes = [...new Set(rows.map((row) => row[at]))].filter((code) => !Number.isNaN(code)).sort((a, b) => a - b)
     for (const row of rows) if (!Number.isNaN(row[at])) row[at] = codes.indexOf(row[at])

@@ -72,12 +72,13 @@ export function namesOf(data: Dataset): Profile {
 }
 
 /** Summarises the columns of a table. It leaves out ids, unique texts and numbers that count time, because new rows are expected to have new ones. */
-export function profileOf(data: Dataset): Profile {
+export function profileOf(data: Dataset, unused: ReadonlySet<string> = new Set()): Profile {
   const { columns } = sampleColumns(data)
   const ranges = columns.length === 0 ? [] : columnRanges(data)
   const isUnique = ({ words, values }: SampledColumn): boolean =>
     words !== undefined && new Set(values).size >= Math.max(wordBins, 0.9 * values.length)
-  const compared = columns.filter((column) => isDated(column) || (timeDirection(column) === 0 && !isUnique(column)))
+  const isCompared = (column: SampledColumn): boolean => isDated(column) || (timeDirection(column) === 0 && !isUnique(column))
+  const compared = columns.filter((column) => !unused.has(column.name) && isCompared(column))
   return {
     ...namesOf(data),
     rows: columns[0]?.values.length ?? 0,

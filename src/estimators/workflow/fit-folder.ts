@@ -159,7 +159,13 @@ export class FitFolder {
     if (score) this.#tryTo(() => new RunFolder(this.#dir).addScore(score))
     // Users never see the rows of a model of links, and its classifier is useless without the graph.
     if (this.#options.task !== 'links') {
-      describeRows(this.#dir, model === scored ? parts.train : parts.all, (text) => this.#listener.onNote(text), parts.weights?.column)
+      describeRows(
+        this.#dir,
+        model === scored ? parts.train : parts.all,
+        model,
+        (text) => this.#listener.onNote(text),
+        parts.weights?.column,
+      )
       if (search) this.#files.onnx = this.#saveOnnx(model)
     }
     // The checkpoint of a search holds the predictions of every trial.

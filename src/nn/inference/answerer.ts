@@ -8,7 +8,7 @@
 import type { Dataset } from '../../data/dataset.ts'
 import type { MediaFile } from '../../data/media/media-file.ts'
 import type { Media } from '../../data/media/targets/target-kind.ts'
-import type { ColumnBlock, TrainedColumns } from '../../data/preprocessing/column-block.ts'
+import { type ColumnBlock, type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
 import { type RowCheck, RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { UnseenWords } from '../../data/preprocessing/unseen-words.ts'
 import type { Answers, PredictOptions } from './prediction.ts'
@@ -164,4 +164,11 @@ export async function answerBlock(model: Answerer, block: Block, options: Answer
 /** The inputs of a model of a table. */
 export function columnInputs(like: TrainedColumns, dtype: NumberInputs['dtype']): ColumnInputs {
   return { kind: 'columns', name: 'x', width: like.columns.length, dtype, acceptsMissing: true, like }
+}
+
+/** The names of the training columns that a model does not read. */
+export function unusedColumns({ inputs }: Answerer): ReadonlySet<string> {
+  if (inputs.kind !== 'columns') return new Set()
+  const used = usedColumns(inputs.like)
+  return new Set(inputs.like.columns.filter((_, at) => !used.has(at)).map(({ name }) => name))
 }

@@ -43,7 +43,7 @@ export async function deliverModel(table: SiteTable, model: ScoredModel, name: s
   const dir = mkdtempSync(join(tmpdir(), 'tutti-send-'))
   try {
     model.save(join(dir, model instanceof TrainedModel ? 'model.onnx' : 'model.safetensors'))
-    describeRows(dir, table.dataset(), table.patience.onNote)
+    describeRows(dir, table.dataset(), model, table.patience.onNote)
     await deliver(table, dir, name.slice(0, mostNameLength))
   } finally {
     rmSync(dir, { recursive: true, force: true })

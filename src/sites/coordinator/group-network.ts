@@ -48,7 +48,7 @@ export async function runGroupNetwork(
   const { evaluateEvery: _, ...spec } = trainSpec(workload, { ...options, system }, parts.train)
   const { model, ...record } = await table.train(spec, { ...run, workload: workload.id })
   const { summary } = record
-  describeRows(options.out, parts.train, onNote)
+  describeRows(options.out, parts.train, model, onNote)
   if (summary.status !== 'done') return { record }
 
   clock.enter('score')
