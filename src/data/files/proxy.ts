@@ -1,4 +1,7 @@
-/** Connections that respect the user's proxy. */
+/**
+ * Connections that respect the user's proxy. undici's `EnvHttpProxyAgent` throws for an address without a scheme, such as `proxy:8080`,
+ * which curl accepts. It also cannot tell a site which proxy its own socket needs.
+ */
 import type { Dispatcher } from 'undici'
 
 const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || '').trim()
@@ -13,30 +16,13 @@ export async function proxyAgent(timeoutMs: number): Promise<Dispatcher> {
   // With HTTP/2, parallel downloads would share one connection, and break together.
   const allowH2 = false
   // An abort does not end the wait for a tunnel, so a silent proxy would keep the process alive.
-  const clientFactory = (proxy: URL, own: object): Dispatcher =>
-    withoutReconnects(new undici.Pool(proxy, { ...own, headersTimeout: timeoutMs }))
-  // `EnvHttpProxyAgent` prints a warning, and its NO_PROXY does not cover subdomains.
+  const clientFactory = (proxy: URL, own: object): Dispatcher => new undici.Pool(proxy, { ...own, headersTimeout: timeoutMs })
   const factory = (origin: string | URL): Dispatcher => {
     const uri = proxyFor(new URL(origin))
-    // Many proxies allow tunnels only for https.
-    return uri === undefined
-      ? new undici.Pool(origin, { connect, allowH2 })
-      : new undici.ProxyAgent({ uri, proxyTunnel: false, clientFactory, allowH2 })
+    return uri === undefined ? new undici.Pool(origin, { connect, allowH2 }) : new undici.ProxyAgent({ uri, clientFactory, allowH2 })
   }
   const setting = [timeoutMs, ...['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'].map(variable)].join(' ')
-  const dispatcher = agents.get(setting) ?? new undici.Agent({ factory })
-  agents.set(setting, dispatcher)
-  return dispatcher
-}
-
-/** If a proxy closes a tunnel without a response, undici reconnects for ever. An error without its code prevents that. */
-function withoutReconnects(proxy: Dispatcher): Dispatcher {
-  const open = proxy.connect.bind(proxy)
-  const connect = (options: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> =>
-    open(options).catch((cause: unknown) => {
-      throw new Error('the proxy opened no tunnel', { cause })
-    })
-  return Object.assign(proxy, { connect })
+  return agents.getOrInsertComputed(setting, () => new undici.Agent({ factory }))
 }
 
 /** The address of the proxy for a URL, or undefined for a direct connection. */

@@ -1,10 +1,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { proxyFor } from './proxy.ts'
-import { request } from './request.ts'
+import { request, TransferFault } from './request.ts'
 
 /** The server is both the proxy and the target. A proxy is asked for a whole URL, and a target only for a path. */
 const server = createServer(({ url, headers }, response) => response.end(`${url} ${headers['proxy-authorization']}`))
@@ -37,6 +37,25 @@ it.each([
   const reason = await get(`https://${host}/a`).catch((error: Error) => error.message)
   expect(reason).toMatch(expected)
   expect(reason).not.toContain('made-up')
+})
+
+it.each([
+  ['a handshake', 'https', false],
+  ['a tunnel', 'https', true],
+  ['a retry', 'http', false],
+])('an abort ends the wait for %s', async (_, scheme, isProxy) => {
+  await using other = createTcpServer().listen(0, '127.0.0.1')
+  await once(other, 'listening')
+  const address = `127.0.0.1:${(other.address() as AddressInfo).port}`
+  if (isProxy) vi.stubEnv('HTTPS_PROXY', address)
+  const stop = new AbortController()
+  const waiting = request(new URL(`${scheme}://${address}`), { signal: stop.signal, timeoutMs: 3_600_000, retryDelayMs: 3_600_000 })
+  const [socket] = (await once(other, 'connection')) as [Socket]
+  await once(socket, 'data')
+  if (scheme === 'http') await once(socket.end('HTTP/1.1 503 Busy\r\nconnection: close\r\ncontent-length: 0\r\n\r\n'), 'close')
+  stop.abort()
+  await expect(waiting).rejects.toBeInstanceOf(TransferFault)
+  socket.destroy()
 })
 
 it('NO_PROXY covers subdomains and ports', () => {

@@ -1,7 +1,5 @@
 /** HTTP requests that undici repeats until the server answers. The `fetch` of Node is not used, because it can take a cut body as whole. */
-import { addAbortListener } from 'node:events'
 import type { Readable } from 'node:stream'
-import { setTimeout as pause, setImmediate } from 'node:timers/promises'
 import type { Dispatcher, RetryHandler } from 'undici'
 import type { Stoppable } from '../../base/abort.ts'
 import { proxyAgent, proxyVariable } from './proxy.ts'
@@ -43,18 +41,14 @@ const passingStatuses = [408, 429, ...Array.from({ length: 100 }, (_, at) => 500
 export async function request(url: URL, options: RequestOptions = {}): Promise<Answer> {
   const { method = 'GET', timeoutMs = usualPatience.timeoutMs, signal } = options
   const { interceptors } = await import('undici')
-  let hasAnswer = false
-  let failures = 0
-  async function mayRetry(error: Failure): Promise<boolean> {
-    // An answer that arrived together with the error must be seen first.
-    await setImmediate()
-    // undici would continue a body even without an ETag, and so join two versions. `receiveFile` continues it instead.
-    const delayMs = hasAnswer ? Infinity : delayAfter(error, ++failures, url, options)
-    return delayMs < Infinity && (await pause(delayMs, true, { signal }).catch(() => false))
+  const retry: RetryHandler.RetryCallback = (error, { state }, done) => {
+    const delayMs = delayAfter(error, state.counter, url, options)
+    // undici clears the returned timer after an abort.
+    return delayMs < Infinity ? setTimeout(done, delayMs) : done(error)
   }
-  const retry: RetryHandler.RetryCallback = (error, _, done) => void mayRetry(error).then((may) => done(may ? null : error))
   const dispatcher = (await proxyAgent(timeoutMs)).compose(
-    interceptors.retry({ statusCodes: passingStatuses, retry }),
+    // undici would resume a body even without an ETag, and so join two versions. `receiveFile` continues it instead.
+    interceptors.retry({ statusCodes: passingStatuses, retry, resume: false }),
     interceptors.redirect({ maxRedirections: method === 'GET' ? 20 : 0 }),
   )
   const sent = dispatcher.request({
@@ -67,21 +61,12 @@ export async function request(url: URL, options: RequestOptions = {}): Promise<A
     signal: signal ?? null,
   })
   try {
-    const { statusCode, headers, body } = await unlessAborted(sent, signal)
-    hasAnswer = true
+    const { statusCode, headers, body } = await sent
     // Destroying the body emits an error, which only a reader needs.
     return { status: statusCode, headers: headersOf(headers), body: body.on('error', () => {}) }
   } catch (cause) {
     throw new TransferFault(cause instanceof Error ? reasonOf(cause, url, timeoutMs) : String(cause))
   }
-}
-
-/** undici notices an abort only after it has connected. */
-function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const listener = signal && addAbortListener(signal, () => reject(new Error('the request was stopped')))
-    void work.then(resolve, reject).finally(() => listener?.[Symbol.dispose]())
-  })
 }
 
 /** undici decodes values as UTF-8, but `Headers` takes only bytes. */
@@ -93,7 +78,10 @@ const silent = /^UND_ERR_\w+_TIMEOUT$/
 const unreachable = /^(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ENETUNREACH|EHOSTUNREACH)$/
 const lasting = /^(ERR_SSL_WRONG_VERSION_NUMBER|ERR_INVALID_URL|UND_ERR_INVALID_ARG)$/
 
-/** The wait before the next attempt, in ms, or Infinity if there is none. */
+/**
+ * The wait before the next attempt, in ms, or Infinity if there is none. undici's own rule has one count for all errors, so a user
+ * without a network would wait 7.5 s instead of 0.5 s. It also obeys a `Retry-After` of minutes without a message.
+ */
 function delayAfter(error: Failure, failures: number, url: URL, options: RequestOptions): number {
   const { retries = usualPatience.retries, retryDelayMs = usualPatience.retryDelayMs } = options
   const code = causeCode(error)
