@@ -6,7 +6,7 @@ import { compile, compiledName, isPackage, loadedByAddress, publishedModules } f
 import { root } from './project.mjs'
 
 /** Packages that have ES modules only become part of the build. */
-const onlyEsModules = /^(hyparquet|hyparquet-writer|get-east-asian-width)(\/|$)/
+const onlyEsModules = /^(hyparquet|hyparquet-writer|string-width|wrap-ansi|strip-ansi|ansi-regex|ansi-styles|get-east-asian-width)(\/|$)/
 
 /** What `require` does not have, and its names in src/commonjs.cjs. */
 const replaced = {
@@ -18,7 +18,9 @@ const forRequire = {
   name: 'for-require',
   async load(path) {
     if (!path.endsWith('.ts')) return null
-    const code = await compile(path, replaced)
+    // The bundler follows only a plain `require`.
+    const plainRequire = (call, name) => (onlyEsModules.test(name) ? `require("${name}")` : call)
+    const code = (await compile(path, replaced)).replace(/createRequire\(ownAddress\)\("(.+?)"\)/g, plainRequire)
     const address = `const ownAddress = commonjs.addressOf(${JSON.stringify(compiledName(path))});\n`
     // Modules of this package that are named by a path stay `import()`: the bundler joins them.
     return { code: address + code.replace(/\bimport\((?!"\.)/g, 'commonjs.load('), moduleType: 'js' }

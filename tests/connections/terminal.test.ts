@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Command } from 'commander'
-import { eastAsianWidth } from 'get-east-asian-width'
+import widthOf from 'string-width'
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { createProgram, runCli } from '../../dist/cli/program.js'
 import { tutti } from '../cli/run-command.ts'
@@ -34,7 +34,6 @@ const screenOf = (text: string): string[] =>
   text
     .split('\n')
     .map((line) => stripVTControlCharacters(['\r', '\x1b[1G', '\x1b[2K'].reduce((rest, code) => rest.split(code).at(-1)!, line)))
-const widthOf = (line: string): number => [...line].reduce((sum, character) => sum + eastAsianWidth(character.codePointAt(0)!), 0)
 const tooWide = (text: string): string[] => screenOf(text).filter((line) => widthOf(line) > 80 && !line.includes(home))
 
 it('has room for the help of every command', async () => {
@@ -60,7 +59,7 @@ it('aligns Japanese names', async () => {
   const text = await inTerminal('fit', table, '--estimator', 'decision-tree', '--out', join(home, 'fit'))
   expect(tooWide(text)).toEqual([])
   const screen = screenOf(text)
-  expect(new Set(screen.filter((line) => /^ +(継続|解約|accuracy) .* \d\.\d\d /.test(line)).map(widthOf)).size).toBe(1)
+  expect(new Set(screen.filter((line) => /^ +(継続|解約|accuracy) .* \d\.\d\d /.test(line)).map((each) => widthOf(each))).size).toBe(1)
 })
 
 it('leaves no bar', async () => {

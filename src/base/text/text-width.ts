@@ -1,12 +1,16 @@
 /** Measures and wraps text in the columns of a terminal. */
-import { eastAsianWidth } from 'get-east-asian-width'
+import { createRequire } from 'node:module'
+
+/** These packages take about 50 ms to load, and most commands need neither. */
+const stringWidth = () => (createRequire(import.meta.url)('string-width') as typeof import('string-width')).default
+const wrapAnsi = () => (createRequire(import.meta.url)('wrap-ansi') as typeof import('wrap-ansi')).default
+
+/** Latin and Greek letters, punctuation, arrows, mathematical signs, rules and bars. Each takes one column. */
+const narrow = /^[\n -˿Α-ω‐-‧←-⋿─-▟]*$/
 
 /** Japanese characters and emoji take two columns, and combining marks none. */
 export function textWidth(text: string): number {
-  if (/^[ -˿]*$/.test(text)) return text.length
-  let width = 0
-  for (const character of text) if (!/[\p{Mn}\p{Me}\p{Cf}]/u.test(character)) width += eastAsianWidth(character.codePointAt(0)!)
-  return width
+  return narrow.test(text) ? text.length : stringWidth()(text)
 }
 
 export function padText(text: string, columns: number, align: 'left' | 'right' = 'left'): string {
@@ -16,24 +20,17 @@ export function padText(text: string, columns: number, align: 'left' | 'right' =
 
 /** Cuts a text into pieces of at most `columns`. */
 export function cutText(text: string, columns: number): string[] {
-  const pieces = ['']
-  let used = 0
-  for (const character of text) {
-    const width = textWidth(character)
-    if (used > 0 && used + width > columns) {
-      pieces.push('')
-      used = 0
-    }
-    pieces[pieces.length - 1] += character
-    used += width
-  }
-  return pieces
+  if (textWidth(text) <= columns) return [text]
+  return wrapAnsi()(text, columns, { hard: true, wordWrap: false, trim: false }).split('\n')
 }
 
 /** Replaces the middle of a text that is wider than `columns` with `…`, because names often differ only at one end. */
 export function shortened(text: string, columns: number): string {
   if (textWidth(text) <= columns) return text
-  const reversed = (whole: string): string => [...whole].reverse().join('')
+  const reversed = (whole: string): string =>
+    Array.from(new Intl.Segmenter().segment(whole), ({ segment }) => segment)
+      .reverse()
+      .join('')
   const half = Math.floor((columns - 1) / 2)
   return `${cutText(text, half)[0]}…${reversed(cutText(reversed(text), half)[0]!)}`
 }
