@@ -1,6 +1,6 @@
 /**
  * The restricted Damerau–Levenshtein distance. An edit inserts, deletes or replaces a letter, or swaps two adjacent letters. No substring
- * is edited twice.
+ * is edited twice. `fastest-levenshtein` counts a swap as two edits, so `bps` would no longer suggest `bsp`.
  * @see Damerau, A technique for computer detection and correction of spelling errors, CACM 7(3), 1964
  */
 export function editDistance(a: string, b: string): number {

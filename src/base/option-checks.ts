@@ -1,4 +1,8 @@
-/** Checks the options that a caller passes. Unknown names and values of the wrong kind give a one-line error. */
+/**
+ * Checks the options that a caller passes. Unknown names and values of the wrong kind give a one-line error.
+ * The schemas of `valibot` take an array for an object and Infinity for a number. Every worker would also need its 1.9 MB, which only
+ * sites need now.
+ */
 import { isThenable } from './callbacks.ts'
 import { isAddress, shownAddress } from './text/address.ts'
 import { ConfigError } from './errors.ts'

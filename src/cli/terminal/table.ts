@@ -1,3 +1,7 @@
+/**
+ * Tables and running text for a terminal. `cli-table3` cannot fit a table to a width, and cuts off a long name instead of wrapping it.
+ * `wrap-ansi` would separate a number from its unit.
+ */
 import { cutText, fillLines, padText, textWidth } from '../../base/text/text-width.ts'
 
 /** One column of {@link formatTable}. */

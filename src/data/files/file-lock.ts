@@ -1,3 +1,7 @@
+/**
+ * A lock that names its owner, so the next command takes over at once after a kill. `proper-lockfile` knows only the age of a lock: it
+ * waits for 10 s after a kill, and takes the lock from a living owner that pauses for as long.
+ */
 import { open, readFile, rm, stat, utimes } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'

@@ -1,4 +1,7 @@
-/** The wildcards of paths, on a disk and on S3. */
+/**
+ * The wildcards of paths, on a disk and on S3. Node's `fs.glob` finds nothing for `Sales [2024]/*.csv`, and `path.matchesGlob` does not
+ * match `data (1).csv` with `*(1).csv`. Neither can expand braces into the prefixes that a listing of S3 needs.
+ */
 import { createRequire } from 'node:module'
 import { sep } from 'node:path'
 

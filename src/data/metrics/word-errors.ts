@@ -17,7 +17,7 @@ export function textErrors(truth: string, predicted: string): TextErrors {
   }
 }
 
-/** The fewest insertions, deletions and substitutions that turn one list into the other. */
+/** The fewest insertions, deletions and substitutions that turn one list into the other. `fastest-levenshtein` cannot compare words. */
 function editDistance(from: readonly string[], to: readonly string[]): number {
   const costs = Int32Array.from({ length: to.length + 1 }, (_, at) => at)
   for (const item of from) {
