@@ -4,7 +4,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { tsImport } from 'tsx/esm/api'
 import { at, filesBelow } from './project.mjs'
 
 const target = at('docs/operators.md')
@@ -88,7 +87,7 @@ function cell(text) {
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const { ops } = await import(pathToFileURL(at('dist/nn/graph/ops/table.js')).href)
   const { dnnRules } = await import(pathToFileURL(at('dist/nn/runtime/onednn/rules/table.js')).href)
-  const { cases } = await tsImport('../tests/operator-cases/index.ts', import.meta.url)
+  const { cases } = await import('../tests/operator-cases/index.ts')
   const page = operatorsPage(ops, Object.keys(dnnRules), cases)
   if (!process.argv.includes('--check')) writeFileSync(target, page)
   else if (readFileSync(target, 'utf8') !== page) {

@@ -1,7 +1,7 @@
 /**
  * Checks that tutti and PyTorch compute the same. Both train the LSTM language model for 60 steps from the same initial parameters, and
  * then compute the test perplexity.
- * Run it with `npx tsx benchmarks/accuracy/same-start.ts` (pip install torch==2.13.0 numpy).
+ * Run it with `node benchmarks/accuracy/same-start.ts` (pip install torch==2.13.0 numpy).
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

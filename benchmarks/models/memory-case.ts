@@ -1,7 +1,7 @@
 /**
  * Peak resident memory of some steps of one case in a fresh process, less what it was after the imports: prints one line of JSON.
  *
- *   node --import tsx memory-case.ts <case> <driver> <steps> [<arena>]      with an arena the model is cut at its boundaries
+ *   node memory-case.ts <case> <driver> <steps> [<arena>]      with an arena the model is cut at its boundaries
  */
 import type { DriverName } from '../../src/nn/runtime/compile.ts'
 import type { ArenaKind } from '../../src/nn/runtime/ort.ts'

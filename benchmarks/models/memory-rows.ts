@@ -45,7 +45,7 @@ export async function memoryRows(each: ModelCase, context: BenchContext): Promis
 }
 
 async function peakOf(args: readonly string[], { dir, signal }: BenchContext): Promise<number | null> {
-  const command = ['--import', 'tsx', join(dir, 'memory-case.ts'), ...args]
+  const command = [join(dir, 'memory-case.ts'), ...args]
   const { stdout } = await promisify(execFile)(process.execPath, command, { signal })
   return (JSON.parse(stdout.trim().split('\n').at(-1) as string) as { bytes: number | null }).bytes
 }

@@ -1,6 +1,6 @@
 /**
  * Profiles the forward and backward pass on ONNX Runtime with one thread, by operator.
- * Run it with `npx tsx benchmarks/models/profile.ts resnet-20,unet` (default: all models).
+ * Run it with `node benchmarks/models/profile.ts resnet-20,unet` (default: all models).
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

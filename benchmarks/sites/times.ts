@@ -42,7 +42,7 @@ async function* againstFlower({ dir, log, quick, rounds = 3 }: BenchContext, fol
   const flower = (mode: string) => [python, join(dir, 'peers/flower.py'), mode]
   // A secure round of Flower takes many seconds.
   const sides = [
-    { name: 'tutti', command: [process.execPath, '--import', 'tsx', join(dir, 'train.mjs')], length: 42 },
+    { name: 'tutti', command: [process.execPath, join(dir, 'train.mjs')], length: 42 },
     { name: 'Flower with SecAgg+', command: flower('secure'), length: quick ? 3 : 5 },
     { name: 'Flower without secure aggregation', command: flower('plain'), length: 42 },
   ].slice(0, version ? 3 : 1)

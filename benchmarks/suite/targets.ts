@@ -1,5 +1,5 @@
 /**
- * Prints the targets of the classical workloads, from runs of scikit-learn on the same rows: `npx tsx benchmarks/suite/targets.ts [ID…]`.
+ * Prints the targets of the classical workloads, from runs of scikit-learn on the same rows: `node benchmarks/suite/targets.ts [ID…]`.
  * With `--larger`, it prints those for the larger sizes in the table of the suite.
  */
 import { execFileSync } from 'node:child_process'

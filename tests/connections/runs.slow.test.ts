@@ -117,7 +117,7 @@ it.skipIf(!mlflow)('examples/mlflow.ts sends the options, the curves and the mod
   }
   onTestFinished(await startProgram(command, { cwd: mlflowHome, env }, async () => (await fetch(`${server}/health`)).ok))
   const how = { env: { ...process.env, MLFLOW_TRACKING_URI: server }, encoding: 'utf8' } as const
-  const link = execFileSync(process.execPath, ['node_modules/tsx/dist/cli.mjs', 'examples/mlflow.ts', second], how)
+  const link = execFileSync(process.execPath, ['examples/mlflow.ts', second], how)
   const id = link.trim().split('/').at(-1)
   const get = async (path: string) => JSON.parse(await (await fetch(`${server}/api/2.0/mlflow/${path}run_id=${id}`)).text())
   const { summary, metrics } = readRun(second)

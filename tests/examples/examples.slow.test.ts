@@ -47,8 +47,7 @@ function shape(text: string): string[] {
 
 /** Runs an example with the command from the manual. */
 function run(name: string): Promise<{ exitCode: number | null; stdout: string; stderr: string }> {
-  const tsx = join(root, 'node_modules', 'tsx', 'dist', 'cli.mjs')
-  const child = spawn(process.execPath, [tsx, join('examples', name)], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(process.execPath, [join('examples', name)], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
   const printed = { stdout: '', stderr: '' }
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     printed.stdout += text

@@ -1,7 +1,7 @@
 /**
  * Keeps test hosts up for trials by hand, until Ctrl-C or SIGTERM. The kinds are bare, mpi, prepared and slurm.
  *
- *     npx tsx tests/ssh/try-hosts.ts a:prepared b:bare
+ *     node tests/ssh/try-hosts.ts a:prepared b:bare
  *     .build/on/a 'tutti doctor --hosts b'      runs a command as `user`
  *     .build/on/root@b 'nft list ruleset'       or as root
  */
