@@ -10,17 +10,14 @@ export type { Model } from './nn/model.ts'
 export type { Dataset } from './data/dataset.ts'
 export { autofit, compare, crossValidate, crossValScore, fit, plan, runWorkload, train } from './public.ts'
 export type { TrainRun } from './run/train.ts'
-export type { Plan, PlanOptions, Way } from './run/plan/plan.ts'
+export type { Plan, PlanOptions, PlanSpec, Way } from './run/plan/plan.ts'
 export * as planners from './nn/planners/index.ts'
-export type { AgentRun } from './run/agents/train-agent.ts'
+export type { AgentRun, AgentSpec } from './run/agents/train-agent.ts'
 export type { Policy } from './run/agents/policy.ts'
 export { loadPolicy } from './run/agents/load-policy.ts'
 export type { Environment, EnvironmentSpec, Figure, GameSpec } from './systems/reinforcement/parts/environment.ts'
-export type { FitRun } from './run/fit.ts'
-export type { RunOptions } from './run/options/spec.ts'
-export type * from './public-options.ts'
-// These names replace those of the folders below.
-export type { DependenceOptions, ExplainOptions, FitOptions, ImportanceOptions, StreamSpec } from './public-options.ts'
+export type { FitRun, FitSpec } from './run/fit.ts'
+export type { RunOptions, SpreadOptions, TrainSpec } from './run/options/spec.ts'
 export type { RunEvent } from './run/options/events.ts'
 export { predictFile } from './estimators/predict/predict-file.ts'
 export { load, type LoadedModel, type LoadOptions } from './estimators/load.ts'
@@ -39,7 +36,7 @@ export type { RunRecord } from './engine/records/record.ts'
 export * from './estimators/index.ts'
 export { countWords } from './estimators/computations/count-words.ts'
 export { type RecommendedText, recommendTexts, type RecommendTextsOptions } from './estimators/computations/recommend-texts.ts'
-export { matmul, type Product } from './estimators/computations/matmul.ts'
+export { matmul, type MatmulOptions, type Product } from './estimators/computations/matmul.ts'
 export * from './estimators/explain/index.ts'
 export * from './estimators/trust/index.ts'
 export * from './run/stream/index.ts'
@@ -50,13 +47,14 @@ export {
   holdOut,
   KFold,
   rowsToLabel,
+  type RowsToLabelOptions,
   type RowToLabel,
   StratifiedKFold,
   TimeSeriesSplit,
   trainTestSplit,
 } from './estimators/model-selection/index.ts'
 export * from './estimators/model-selection/search/index.ts'
-export type { AutofitResult } from './estimators/automl/autofit.ts'
+export type { AutofitOptions, AutofitResult } from './estimators/automl/autofit.ts'
 export type { ForecastOptions } from './estimators/forecast/forecast-options.ts'
 export type { ForecastResult } from './estimators/forecast/fit-forecast.ts'
 export type { Forecaster, ForecastRow } from './estimators/forecast/forecaster.ts'

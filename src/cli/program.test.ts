@@ -114,13 +114,6 @@ describe('with files of the user', () => {
     return join(home, name)
   }
 
-  it('runs the benchmark jobs under its former name', async () => {
-    await mkdir(join(home, 'benchmarks/jobs'), { recursive: true })
-    await write('benchmarks/jobs/main.ts', "export function* run({ log }) { log('whole jobs') }")
-    using _ = vi.spyOn(process, 'cwd').mockReturnValue(home)
-    expect(await tutti('bench', 'fit', '--quick')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('whole jobs') })
-  })
-
   it('runs a benchmark file and states ratio, spread and machine', async () => {
     const file = await write(
       'main.ts',

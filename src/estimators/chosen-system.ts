@@ -37,7 +37,7 @@ export function requireDefaults(estimator: { readonly options: object }, names: 
 
 /**
  * Warns of options of an estimator that have no effect, because the system lacks their counterparts. It compares the plan with those that
- * the estimator makes without each of its options. This is no error, because released programs may pass such options.
+ * the estimator makes without each of its options.
  * @param dropped - The options in the plan that the estimator's own system has, and this system lacks
  * @param planOf - Returns the plan of an estimator of the same class
  */

@@ -21,12 +21,12 @@ it('names columns whose numbers were rounded', async () => {
     stamps,
     `at,day\n${rows.map((_, i) => `${1_700_000_001 + ((i * 7) % 11)},2024-01-${10 + (i % 9)}T10:0${i % 7}:01`).join('\n')}\n`,
   )
-  warnOfCodes(await readCsv(stamps, { label: 'none' }), true)
+  warnOfCodes(await readCsv(stamps, { target: 'none' }), true)
   expect(warn).toHaveBeenCalledExactlyOnceWith(
     expect.stringMatching(/day\) has times that float32 rounds.*at\) has integers that float32 rounds/),
     'TuttiWarning',
   )
-  warnOfCodes(await readCsv(stamps, { label: 'none', dtype: 'float64' }), true)
+  warnOfCodes(await readCsv(stamps, { target: 'none', dtype: 'float64' }), true)
   expect(warn).toHaveBeenCalledOnce()
 })
 
@@ -42,7 +42,7 @@ it.each([
   warnOfCodes(data, splitsColumns)
   warnOfCodes(data, splitsColumns)
   expect(warn.mock.calls).toEqual([[expect.stringMatching(text), 'TuttiWarning']])
-  const plain = await readCsv(path, { ignore: ['id', 'job'], label: 'none' })
+  const plain = await readCsv(path, { ignore: ['id', 'job'], target: 'none' })
   warnOfCodes(plain, splitsColumns)
   expect(warn).toHaveBeenCalledOnce()
 })

@@ -55,8 +55,6 @@ export interface FitSpec extends SpreadOptions, RowOptions {
   readonly maxSteps?: Count
   /** Plain data that the system reads from `site.input`, such as initial centres. */
   readonly input?: object
-  /** The former name of `input`. */
-  readonly extra?: Readonly<Record<string, unknown>>
   /** Time between checkpoints, in seconds. @default 60 */
   readonly checkpointEverySeconds?: NotNegative
 }
@@ -77,7 +75,7 @@ export const withoutRowResults = Symbol('withoutRowResults')
 export async function planFit(spec: FitSpec, run: RunOptions = {}): Promise<RolePlan> {
   requireOptions('fit', spec, fitOptions)
   const system = findSystem(spec.system)
-  const input = { ...spec.input, ...spec.extra }
+  const input = spec.input ?? {}
   // An estimator can describe its model as a network, in `learning`.
   if (system.kind === 'deep' || (system.learns === 'network' && !('learning' in input)))
     throw new ConfigError(`fit: ${system.id} trains networks — expected a classical system, such as km-lloyd (use train for networks)`)

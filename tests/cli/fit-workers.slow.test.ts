@@ -2,12 +2,11 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, expectTypeOf, it } from 'vitest'
+import { expect, it } from 'vitest'
 import {
   CalibratedClassifierCV,
   crossValScore,
   data,
-  type FitOptions,
   GaussianNB,
   GridSearchCV,
   HoeffdingTreeClassifier,
@@ -15,7 +14,6 @@ import {
   permutationImportance,
   RandomForestClassifier,
   readRun,
-  type TrainSpec,
 } from '../../dist/index.js'
 import { availableCores } from '../../src/base/memory/machine.ts'
 import { word } from '../../src/base/rng.ts'
@@ -74,11 +72,6 @@ it('says when a method cannot use a second worker', slow, async () => {
   expect((await fitFile(file, 'agglomerative', '--workers', '2')).stderr).toContain('ward linkage uses only one worker')
   expect((await fitFile(file, 'agglomerative')).stderr).not.toContain('only one worker')
   expect((await fitFile(file, 'linear-svm', '--system', 'lin-dual', '--workers', '2')).stderr).toContain('only one worker for two classes')
-})
-
-it('lets programs compute with the option workers', () => {
-  expectTypeOf<(FitOptions | TrainSpec)['workers']>().toEqualTypeOf<number | undefined>()
-  expectTypeOf({ workers: 'auto' as const }).toExtend<FitOptions<number | 'auto'>>()
 })
 
 it('passes the number of a search on to the final fit, unless its workers would mostly wait', slow, async () => {

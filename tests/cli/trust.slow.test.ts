@@ -68,9 +68,9 @@ it('a model of --split by predicts rows with and without that column, and warns 
 it('in a file without a header, --keep marks the column of --split by in new rows', slow, async () => {
   const bare = file('bare.csv', lines)
   const { dir } = await fitOrders('--data', bare, '--split', 'by:0')
-  const withColumn = await tutti('predict', dir, bare, '--label', 'last', '--keep', '0')
+  const withColumn = await tutti('predict', dir, bare, '--target', 'last', '--keep', '0')
   const others = lines.map((line) => line.replace(/^c\d+,/, ''))
-  const without = await tutti('predict', dir, file('bare-new.csv', others), '--label', 'last')
+  const without = await tutti('predict', dir, file('bare-new.csv', others), '--target', 'last')
   expect(without.exitCode).toBe(0)
   expect(withColumn.stdout.replaceAll(/^c\d+,/gm, '')).toBe(without.stdout)
 })

@@ -188,7 +188,7 @@ describe('run folders', () => {
     expect(model).toBeInstanceOf(Class)
     const predictions = await model.predictRows(customers)
     expect(await model.predictRows(customers[1]!)).toEqual([predictions[1]])
-    expect(await model.predictRows(await data.readCsv(customersFile, { label: 'none' }))).toMatchObject(
+    expect(await model.predictRows(await data.readCsv(customersFile, { target: 'none' }))).toMatchObject(
       predictions.map(({ prediction }) => ({ prediction })),
     )
     expect(await model.predictRows([])).toEqual([])

@@ -38,17 +38,9 @@ describe('target', () => {
       ['none', ['a', 'b', 'c']],
       [0, ['b', 'c']],
       [-2, ['a', 'c']],
-    ])('%s leaves the features %j, and label gives the same dataset', async (target, features) => {
+    ])('%s leaves the features %j', async (target, features) => {
       const dataset = await read({ target })
       expect(dataset.featureNames).toEqual(features)
-      expect(await read({ label: target })).toEqual(dataset)
-      expect(await read({ label: target, target })).toEqual(dataset)
-    })
-
-    it('rejects a label that differs', async () => {
-      await expect(read({ target: 'a', label: 'b' })).rejects.toThrow(
-        /^\w+: target and its older name label differ — expected one column, got "a" and "b" \(leave out label\)$/,
-      )
     })
   })
 
@@ -57,9 +49,8 @@ describe('target', () => {
     expect(dataset.target).toBeUndefined()
   })
 
-  it('is stored as label, as earlier releases did, and is found again', async () => {
+  it('is kept in the source, from which workers read the file again', async () => {
     const { source } = await data.readCsv(csv(), { target: 'b', header: true })
-    expect(JSON.stringify(source?.options)).toMatch(/^\{"label":"b","header":true/)
     expect((await resolveSource(source!)).targetName).toBe('b')
   })
 })

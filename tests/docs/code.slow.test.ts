@@ -134,6 +134,6 @@ const otherDatasets: Readonly<Record<string, string>> = { 'lin-newton': 'linear'
 const otherArguments = `
 const a = Array.from({ length: 8 }, (_, i) => Array.from({ length: 8 }, (_, j) => i - j))
 const [b, text, texts] = [a, 'to be or not to be', ['to be or not', 'to see or not']]
-const rows = await data.readCsv('partly-labelled.csv', { label: 'income', unlabelled: 'keep' })
+const rows = await data.readCsv('partly-labelled.csv', { target: 'income', unlabelled: 'keep' })
 const model = new Pipeline(['auto', new LogisticRegression()])
 writeFileSync('rows.csv', 'a,y\\n' + '1,0\\n2,1\\n'.repeat(50))`

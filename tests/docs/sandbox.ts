@@ -145,7 +145,7 @@ async function writePipeline(): Promise<void> {
   const tables = { 'pipeline.onnx': ['jobs.csv', 'income'], 'iris.onnx': ['measured.csv', 'species'] } as const
   for (const [name, [table, label]] of Object.entries(tables)) {
     const model = new Pipeline(['auto', new HistGradientBoostingClassifier({ maxIter: 5 })])
-    await model.fit(await data.readCsv(table, { label }))
+    await model.fit(await data.readCsv(table, { target: label }))
     model.save(name)
   }
 }

@@ -15,7 +15,7 @@ let service: Awaited<ReturnType<typeof createService>>
 
 async function savedModel(label: string): Promise<string> {
   const { model } = await train({
-    data: await data.readCsv(join(root, 'examples/customers.csv'), { label }),
+    data: await data.readCsv(join(root, 'examples/customers.csv'), { target: label }),
     prepare: 'auto',
     model: (columns, outputs) => nn.mlp([columns, 4, outputs]),
     optimizer: optim.sgd({ learningRate: 0.01 }),

@@ -17,9 +17,9 @@ it.each([withRoles, withLearner])('$id gets its input, and is rejected without a
   )
 })
 
-it('resumes a run with the same input, also if that was given as extra, but not with another', async () => {
+it('resumes a run with the same input, but not with another', async () => {
   const spec = { system: withRoles, fabric: 'virtual', out } as const
-  await run({ ...spec, extra: input })
+  await run({ ...spec, input })
   await expect(run({ ...spec, resume: out, input: { ...input, factor: 2 } })).rejects.toThrow('with other options')
   expect((await run({ ...spec, resume: out, input })).summary.status).toBe('done')
 })

@@ -10,7 +10,7 @@ import { agent, federated, online, program, trees } from './broker-systems.ts'
 
 const scratch = tempFolder('plan-roles')
 const records = Array.from({ length: 200 }, (_, row) => ({ a: row % 7, b: row % 5, kind: row % 7 > 3 ? 'high' : 'low' }))
-const table = data.fromRecords(records, { label: 'kind' })
+const table = data.fromRecords(records, { target: 'kind' })
 const broker = 'amqp://me:secret@127.0.0.1'
 
 interface Common {

@@ -1,5 +1,5 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
-import { defineRoleSystem, option, Pool, runTasks } from 'tutti/systems'
+import { defineInput, defineRoleSystem, option, Pool, runTasks } from 'tutti/systems'
 
 /** How often each task was run, over all runs that wrote to this file. */
 export function runsIn(log: string): number[] {
@@ -19,6 +19,7 @@ export default defineRoleSystem({
     exits: option.boolean({ default: false, doc: 'the task that fails at first ends its rank when it runs again' }),
     waits: option.boolean({ default: false, doc: 'the next task waits for one that never comes' }),
   },
+  input: defineInput<{ readonly log: string }>(),
   metric: { name: 'done', better: 'higher' },
   mayLose: true,
   roleOf: (rank) => (rank === 0 ? 'leader' : 'worker'),
@@ -46,7 +47,7 @@ export default defineRoleSystem({
     *worker(site) {
       const { options } = site
       yield* runTasks<number, number>(site, (n) => {
-        const log = options['log'] as string
+        const { log } = site.input
         appendFileSync(log, `${n}\n`)
         while (options.holds && n > 0 && !existsSync(`${log}.go`)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)
         if (n === options.broken) throw new Error('it is broken')

@@ -16,7 +16,7 @@ function start() {
   const out = mkdtempSync(join(tmpdir(), 'tutti-pool-'))
   const log = join(out, 'log')
   writeFileSync(log, '')
-  return { out, log, spec: { system: squares, data: nothing, workers: 3, timeoutMs: 30_000, extra: { log } } }
+  return { out, log, spec: { system: squares, data: nothing, workers: 3, timeoutMs: 30_000, input: { log } } }
 }
 
 it.each(['virtual', 'threads'] as const)('on %s the tasks of a lost worker run elsewhere', slowExcept(0), async (fabric) => {

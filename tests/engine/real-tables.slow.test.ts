@@ -75,7 +75,7 @@ describe.each(Object.entries(golden.tables))('%s', (name, { accuracy, deviation,
       const [file, csv] = [join(home, 'model.onnx'), join(home, 'raw.csv')]
       model.save(file)
       writeFileSync(csv, `${raw.map((row) => row.join(',')).join('\n')}\n`)
-      const { labels, probabilities } = await model.predict(await data.readCsv(csv, { header: false, label: 'none' }))
+      const { labels, probabilities } = await model.predict(await data.readCsv(csv, { header: false, target: 'none' }))
       const here = labels!.map((label, i) => [label, Math.max(probabilities![2 * i]!, probabilities![2 * i + 1]!)] as const)
       expectAnswers(await askFile(file, raw), here)
       const { stdout, stderr } = await runCommand(['predict', file, csv, '--no-header'])

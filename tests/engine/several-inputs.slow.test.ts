@@ -9,7 +9,7 @@ it.each([
   ['solo', 1],
   ['gpipe', 2],
 ] as const)('a model with inputs for numbers and categories learns a table with %s', async (system, workers) => {
-  const customers = await data.readCsv(new URL('../../examples/customers.csv', import.meta.url).pathname, { label: 'stays' })
+  const customers = await data.readCsv(new URL('../../examples/customers.csv', import.meta.url).pathname, { target: 'stays' })
   const out = mkdtempSync(join(tmpdir(), 'tutti-inputs-'))
   const run = await train({
     data: customers,

@@ -9,7 +9,7 @@ import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 
 const customers = fileURLToPath(new URL('../../examples/customers.csv', import.meta.url))
-const table = await data.readCsv(customers, { label: 'stays' })
+const table = await data.readCsv(customers, { target: 'stays' })
 const folder = (): string => join(mkdtempSync(join(tmpdir(), 'tutti-autofit-')), 'run')
 const long = { ...slow, timeout: 240_000 }
 const search = { estimators: ['logistic-regression', 'decision-tree'], trials: 2, workers: 1 }
@@ -58,7 +58,7 @@ describe('the folder of autofit', () => {
 
   it('is that of tutti fit for clusters', long, async () => {
     const [out, ofCommand] = [folder(), folder()]
-    const result = await autofit(await data.readCsv(customers, { label: 'none' }), { estimator: 'k-means', set: { nClusters: 3 }, out })
+    const result = await autofit(await data.readCsv(customers, { target: 'none' }), { estimator: 'k-means', set: { nClusters: 3 }, out })
     await tutti('fit', '--data', customers, '--estimator', 'k-means', '--set', 'n-clusters=3', '--out', ofCommand)
     expect(contentOf(out)).toEqual(contentOf(ofCommand))
     expect(result.testScores).toBeUndefined()

@@ -30,12 +30,12 @@ function customers(count: number, seed = 1) {
 const ofClasses = (count = 200) =>
   data.fromRecords(
     customers(count).map(({ amount: _, ...row }) => row),
-    { label: 'left' },
+    { target: 'left' },
   )
 const ofValues = (count = 200) =>
   data.fromRecords(
     customers(count).map(({ left: _, ...row }) => row),
-    { label: 'amount' },
+    { target: 'amount' },
   )
 const fresh = [...customers(20, 2), { id: 'new', age: null, calls: 3, plan: 'unseen', noise: 0.5 }].map(
   ({ id, age, calls, plan, noise }) => {
@@ -173,7 +173,7 @@ describe('autofit', () => {
     const rows = Array.from({ length: 600 }, (_, at) => ({ noise: random.uniform(), label: at % 12 === 0 ? 'rare' : 'usual' }))
     const adviceFor = async (set: object): Promise<string | undefined> => {
       const options = { estimators: ['random-forest'], trials: 1, workers: 1, set: { nEstimators: 20, ...set } }
-      const best = await autofit(data.fromRecords(rows, { label: 'label' }), options)
+      const best = await autofit(data.fromRecords(rows, { target: 'label' }), options)
       return best.warnings.find(({ code }) => code === 'rare-class')?.message
     }
     expect(await adviceFor({})).toMatch(/use --set class-weight=balanced\.$/)
@@ -187,7 +187,7 @@ describe('autofit', () => {
       return { size, label: at > 200 && size > 0.7 ? 'yes' : 'no' }
     })
     const options = { estimators: ['hist-gradient-boosting'], trials: 1, workers: 1, split: 'last:20%' } as const
-    const { warnings } = await autofit(data.fromRecords(rows, { label: 'label' }), options)
+    const { warnings } = await autofit(data.fromRecords(rows, { target: 'label' }), options)
     expect(warnings.map(({ code }) => code)).not.toContain('no-signal')
   })
 
@@ -227,7 +227,7 @@ describe('autofit', () => {
       review: `visit ${at} was really ${at % 2 ? 'great and tasty' : 'cold and slow'} on day d${at}`,
       liked: at % 2 ? 'yes' : 'no',
     }))
-    const best = await autofit(data.fromRecords(rows, { label: 'liked' }), { estimators: ['logistic-regression'], trials: 1, workers: 1 })
+    const best = await autofit(data.fromRecords(rows, { target: 'liked' }), { estimators: ['logistic-regression'], trials: 1, workers: 1 })
     expect(await best.model.predictNames([{ review: 'so great' }, { review: 'too slow' }])).toEqual(['yes', 'no'])
   })
 
@@ -235,7 +235,10 @@ describe('autofit', () => {
     const random = rng(3)
     const labels = Array.from({ length: 60 }, () => (random.uniform() < 0.5 ? 'a' : 'b'))
     const rows = Array.from({ length: 300 }, (_, at) => ({ customer: at % 60, noise: random.uniform(), label: labels[at % 60]! }))
-    const [table, options] = [data.fromRecords(rows, { label: 'label' }), { estimators: ['hist-gradient-boosting'], trials: 1, workers: 1 }]
+    const [table, options] = [
+      data.fromRecords(rows, { target: 'label' }),
+      { estimators: ['hist-gradient-boosting'], trials: 1, workers: 1 },
+    ]
     expect((await autofit(table, options)).testScores!['accuracy']).toBeGreaterThan(0.7)
     expect((await autofit(table, { ...options, split: 'by:customer' })).warnings.map(({ code }) => code)).toContain('no-signal')
   })

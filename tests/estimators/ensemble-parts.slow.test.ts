@@ -22,7 +22,7 @@ const amounts = records.map(({ age, hours, job }, i) => (age ?? 40) + hours + (j
 const tableOf = (label: (amount: number) => string | number, task?: 'regression') =>
   data.fromRecords(
     records.map((record, i) => ({ ...record, y: label(amounts[i]!) })),
-    { label: 'y', ...(task && { task }) },
+    { target: 'y', ...(task && { task }) },
   )
 const tables = {
   two: tableOf((amount) => (amount > 78 ? 'high' : 'low')),
@@ -157,7 +157,7 @@ it('an ensemble does not need a column that no member uses', slow, async () => {
   const rows = records.map((row, i) => ({ id: `C${i}`, ...row, label: amounts[i]! > 70 ? 'high' : 'low' }))
   const members = { linear: new e.LogisticRegression(), tree: new e.DecisionTreeClassifier({ maxDepth: 2 }) }
   const estimators = Object.entries(members).map(([name, last]) => [name, new e.Pipeline(['auto', last])] as const)
-  const model = await new e.VotingClassifier({ estimators, voting: 'soft' }).fit(data.fromRecords(rows, { label: 'label' }), how)
+  const model = await new e.VotingClassifier({ estimators, voting: 'soft' }).fit(data.fromRecords(rows, { target: 'label' }), how)
   const file = join(folder, 'without-id.csv')
   writeFileSync(file, ['job,age,hours', ...records.map(({ age, hours, job }) => `${job ?? ''},${age ?? ''},${hours}`)].join('\n'))
   for (const path of ['used.safetensors', 'used.onnx'].map((name) => join(folder, name))) {

@@ -217,7 +217,7 @@ it('explains an ensemble of pipelines on the raw columns', async () => {
   )
   const table = data.fromRecords(
     people.map((row, i) => ({ ...row, left: left[i] })),
-    { label: 'left' },
+    { target: 'left' },
   )
   const model = await new VotingClassifier({ estimators, voting: 'soft' }).fit(table)
   const found = await explain(model, rows, { background: table, maxEvaluations: 200 })
@@ -230,7 +230,7 @@ it('explains an ensemble of pipelines on the raw columns', async () => {
 it('explains an ensemble of regressors in the unit of the target, and measures its importances on workers', async () => {
   const table = data.fromRecords(
     people.map((row, i) => ({ ...row, spent: spent[i] })),
-    { label: 'spent' },
+    { target: 'spent' },
   )
   const model = await new VotingRegressor({ estimators: [['line', new Pipeline(['auto', new LinearRegression()])]] }).fit(table)
   const found = await explain(model, rows, { background, maxEvaluations: 100 })
@@ -314,7 +314,7 @@ it('the saved background has 100 rows, and no text of any other row', () => {
     dir,
     data.fromRecords(
       people.map((row, i) => ({ ...row, name: `person ${i}`, left: left[i] })),
-      { label: 'left' },
+      { target: 'left' },
     ),
   )
   expect(readFileSync(join(dir, 'background.json'), 'utf8').match(/person \d+/g)).toHaveLength(100)
@@ -349,7 +349,7 @@ describe.each(['virtual', 'threads', ...(hasMpi() ? ['mpi'] : [])] as const)('wo
     ] as const) {
       const table = data.fromRecords(
         people.map((row, i) => ({ ...row, y: y[i] })),
-        { label: 'y' },
+        { target: 'y' },
       )
       const alone = await permutationImportance(await model, table)
       expect(alone[0]!.importance).toBeGreaterThan(0.1)

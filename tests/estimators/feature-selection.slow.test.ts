@@ -34,7 +34,7 @@ const { numbers, labels, values, eliminated } = golden.selection
 const records = numbers.map(([a, b, c], row) => ({ a, b: row % 7 === 0 ? null : b, c, job: ['cook', 'clerk'][row % 2] }))
 const table = data.fromRecords(
   records.map((record, row) => ({ ...record, kind: 'xyz'[labels[row]] })),
-  { label: 'kind' },
+  { target: 'kind' },
 )
 const texts = labels.map((label, row) => `the word${row % 5} ${['cat', 'dog', 'eel'][label]}`)
 
@@ -60,7 +60,7 @@ describe('RFE', () => {
   it('keeps the names and categories of the columns, and reads new rows by name', slow, async () => {
     const rows = records.map(({ a, c, job }, row) => ({ a, job, c, kind: job === 'cook' && row % 10 !== 0 ? 'yes' : 'no' }))
     const estimator = new RandomForestClassifier({ nEstimators: 10 })
-    const selector = await new RFE({ estimator, nFeaturesToSelect: 1 }).fit(data.fromRecords(rows, { label: 'kind' }))
+    const selector = await new RFE({ estimator, nFeaturesToSelect: 1 }).fit(data.fromRecords(rows, { target: 'kind' }))
     expect(selector.getFeatureNamesOut()).toEqual(['job'])
     const others = ['cook', 'clerk'].map((job) => ({ job, c: 1, a: 2 }))
     expect(Array.from(selector.predict(others), (number) => selector.classes_[number])).toEqual(['yes', 'no'])

@@ -106,7 +106,7 @@ describe('HoeffdingTreeClassifier', () => {
   it('treats text columns as categories', async () => {
     const colours = ['red', 'green', 'blue', 'grey']
     const rows = Array.from({ length: 400 }, (_, row) => ({ colour: colours[row % 4]!, size: row % 7, sold: row % 2 ? 'yes' : 'no' }))
-    const table = data.fromRecords(rows, { label: 'sold' })
+    const table = data.fromRecords(rows, { target: 'sold' })
     const options = { leafPrediction: 'mc' } as const
     for (const model of [
       await new HoeffdingTreeClassifier(options).fit(table, virtual),

@@ -3,7 +3,7 @@ import { type Dataset, data, holdOut, TimeSeriesSplit } from '../../dist/index.j
 import golden from '../golden/time-series-split.json' with { type: 'json' }
 
 const records = Array.from({ length: 200 }, (_, row) => ({ row: row + 0.5, customer: `c${(row * row) % 41}`, y: row % 10 ? 'no' : 'yes' }))
-const orders = data.fromRecords(records, { label: 'y' })
+const orders = data.fromRecords(records, { target: 'y' })
 const rowsOf = ({ features, rows }: Dataset): number[] =>
   Array.from({ length: rows }, (_, row) => Math.floor(features.values[row * features.shape[1]!]!))
 const customers = (rows: readonly number[]): Set<string> => new Set(rows.map((row) => records[row]!.customer))

@@ -241,7 +241,7 @@ it('Jest loads the package with require, and it computes there', { ...slow, time
         expect((await model.predict([[4]]))[0]).toBeCloseTo(8)
         expect(() => new LinearRegression().predict([[4]])).toThrow(TuttiError)
       })
-      test('files', async () => expect((await data.readFile(${JSON.stringify(file)}, { label: 'price' })).rows).toBeGreaterThan(0))
+      test('files', async () => expect((await data.readFile(${JSON.stringify(file)}, { target: 'price' })).rows).toBeGreaterThan(0))
       test.each(['virtual', 'threads'])('a system on %s', async (fabric) => {
         const blobs = await data.generate('blobs', { rows: 60, seed: 1 })
         const { state } = await fit({ system: 'km-lloyd', data: blobs, fabric, workers: 2 })

@@ -33,7 +33,7 @@ describe('an encoder', () => {
     const many = Array.from({ length: 37 }, (_, row) => texts[row % texts.length]!)
     const all = many.flatMap((_, row) => expected.tiny['bert']!.slice(8 * (row % texts.length), 8 * (1 + (row % texts.length))))
     const records = many.map((review, id) => ({ id, kind: 'x', review }))
-    for (const rows of [many, records, many.map((text) => [text]), data.fromRecords(records, { label: 'none' })])
+    for (const rows of [many, records, many.map((text) => [text]), data.fromRecords(records, { target: 'none' })])
       expect(farthest((await model.predict(rows)).values, all)).toBeLessThan(2e-5)
     expect(farthest((await model.predict([texts[0]!])).values, all.slice(0, 8))).toBeLessThan(2e-5)
     expect((await model.predict([])).shape).toEqual([0, 8])

@@ -8,8 +8,8 @@ import { changedBert, expected, farthest, reviews, tinyEncoder } from './tiny-en
 import { expected as ofGpt2, tinyGpt2 } from './tiny-gpt2.ts'
 
 const folder = tempFolder('fine-tuning')
-const rows = data.fromRecords(reviews(96), { label: 'label' })
-const scored = data.fromRecords(reviews(30), { label: 'label' })
+const rows = data.fromRecords(reviews(96), { target: 'label' })
+const scored = data.fromRecords(reviews(30), { target: 'label' })
 const flat = (values: Readonly<Record<string, Float32Array>>): number[] =>
   Object.keys(values)
     .sort()
@@ -22,7 +22,7 @@ it.each([1, 5])('has the loss of transformers in step %i', async (steps) => {
     model: await loadPretrained(tinyEncoder('bert-classifier')),
     data: data.fromRecords(
       expected.texts.map((text, row) => ({ text, label: labels[row] })),
-      { label: 'label' },
+      { target: 'label' },
     ),
     optimizer: optim.sgd({ learningRate: 0.1 }),
     until: { steps },
@@ -35,7 +35,7 @@ it('learns from a column of text, and saves a model that reads longer texts and 
   const body = await loadPretrained(tinyEncoder())
   const short = data.fromRecords(
     reviews(300).filter(({ text }) => text.length < 50),
-    { label: 'label' },
+    { target: 'label' },
   )
   const optimizer = optim.adam({ learningRate: 0.01 })
   const run = await train({
@@ -111,7 +111,7 @@ it('keeps all classes of a classifier if the rows have only some', async () => {
 it.each(['local', 'fl-fedavg'])('%s partitions texts by another column', async (system) => {
   const ofSites = data.fromRecords(
     reviews(48).map((row, at) => ({ site: `s${at % 2}`, ...row })),
-    { label: 'label' },
+    { target: 'label' },
   )
   const model = (await loadPretrained(tinyEncoder())).replaceHead(2)
   const partition = { kind: 'byGroup', column: 'site' } as const
@@ -137,8 +137,8 @@ describe('a language model', () => {
     const model = await loadPretrained(tinyGpt2)
     const run = await train({
       model,
-      data: data.fromRecords([{ text: 'a café' }, { text: '' }], { label: 'none' }),
-      validation: data.fromRecords([{ text: 'a café' }], { label: 'none' }),
+      data: data.fromRecords([{ text: 'a café' }, { text: '' }], { target: 'none' }),
+      validation: data.fromRecords([{ text: 'a café' }], { target: 'none' }),
       optimizer: optim.sgd({ learningRate: 1e-12 }),
       until: { steps: 1 },
     })
@@ -166,7 +166,7 @@ it('refuses a model without a head, rows without a target, and rows without text
   const body = await loadPretrained(tinyEncoder())
   const spec = { model: body.replaceHead(2), optimizer: optim.adam(), until: { steps: 1 } }
   await expect(train({ ...spec, model: body, data: rows })).rejects.toThrow(/has no head for .* \(call replaceHead\(2\)\)/)
-  await expect(train({ ...spec, data: data.fromRecords(reviews(4), { label: 'none' }) })).rejects.toThrow(/has no target/)
+  await expect(train({ ...spec, data: data.fromRecords(reviews(4), { target: 'none' }) })).rejects.toThrow(/has no target/)
   await expect(
     train({
       ...spec,
@@ -175,7 +175,7 @@ it('refuses a model without a head, rows without a target, and rows without text
           { x: 1.5, y: 'a' },
           { x: 2, y: 'b' },
         ],
-        { label: 'y' },
+        { target: 'y' },
       ),
     }),
   ).rejects.toThrow(/expected a column of text, got x/)

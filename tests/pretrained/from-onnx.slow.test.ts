@@ -82,7 +82,7 @@ describe('a folder with only an ONNX file', () => {
     const out = join(root, system)
     await train({
       model: body.replaceHead(2).adapt({ rank: 2 }),
-      data: data.fromRecords(rows, { label: 'label' }),
+      data: data.fromRecords(rows, { target: 'label' }),
       system,
       ...(system === 'solo' ? { until: { steps: 150 } } : { until: { steps: 8 }, systemOptions: { clients: 2, share: 1 } }),
       optimizer: optim.adam({ learningRate: 0.02 }),

@@ -28,7 +28,7 @@ import { embeddingWidth, encoderFiles, reviews, reviewsCsv, writeEncoder } from 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-embed-'))
 const at = (name: string): string => join(folder, name)
 const model = writeEncoder(at('encoder'))
-const table = data.fromRecords(reviews(120), { label: 'label' })
+const table = data.fromRecords(reviews(120), { target: 'label' })
 const csv = at('reviews.csv')
 writeFileSync(csv, reviewsCsv(150))
 const unseen = [
@@ -112,7 +112,7 @@ describe('TextEmbedder', () => {
 
   it('embeds rows on the disk once, and not whenever they are read', async () => {
     vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1')
-    const rows = await data.readCsv(csv, { label: 'label' })
+    const rows = await data.readCsv(csv, { target: 'label' })
     const isLazy = ({ features }: typeof rows): boolean => Object.getOwnPropertyDescriptor(features, 'values')?.get !== undefined
     const embedded = new ColumnTransformer([['text', new TextEmbedder({ model }), ['text']]]).fitTransform(rows)
     expect([isLazy(rows), isLazy(embedded)]).toEqual([true, false])
@@ -127,7 +127,7 @@ describe('TextEmbedder', () => {
         .map(({ text, stars, label }, row) => `${text}${' the'.repeat(row)},${stars},${label}`)
         .join('\n')}\n`,
     )
-    const rows = await data.readCsv(at('distinct.csv'), { label: 'label' })
+    const rows = await data.readCsv(at('distinct.csv'), { target: 'label' })
     expect(rows.assumed).toContainEqual(expect.objectContaining({ kind: 'id' }))
     await new GridSearchCV({ estimator: pipelineOf(model), paramGrid: { C: [1] }, cv: 2, refit: false }).fit(rows, { workers: 1 })
     expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('without preprocessing'), expect.anything())
@@ -153,7 +153,7 @@ it.each([{ estimator: 'logistic-regression' }, { estimators: ['logistic-regressi
   slow,
   async (options) => {
     const rows = reviews(120).map((row, at) => ({ shop: at % 7, ...row }))
-    const best = await autofit(data.fromRecords(rows, { label: 'label' }), { ...options, embed: model, split: 'by:shop', workers: 1 })
+    const best = await autofit(data.fromRecords(rows, { target: 'label' }), { ...options, embed: model, split: 'by:shop', workers: 1 })
     expect(await best.model.predictNames(unseen)).toEqual(expected)
   },
 )

@@ -60,7 +60,7 @@ const featureNames = 'abcdefghijklmnop'.split('')
 
 function onDisk(data: Dataset): Promise<Dataset> {
   const path = fileOf(data, `${featureNames.join()},y\n`, (row, y) => `${row.join()},${y}`)
-  return readCsv(path, { label: 'y' })
+  return readCsv(path, { target: 'y' })
 }
 
 function sparseOnDisk(data: Dataset): Promise<Dataset> {

@@ -23,7 +23,7 @@ const folder = mkdtempSync(join(tmpdir(), 'tutti-size-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const paths = { dense: writeSales(join(folder, 'dense.csv'), 50_000), sparse: writeSales(join(folder, 'sparse.csv'), 50_000, 26) }
-const read = async (path: string) => data.split(await data.readCsv(path, { label: 'sold' }), { stratify: true })[0]
+const read = async (path: string) => data.split(await data.readCsv(path, { target: 'sold' }), { stratify: true })[0]
 const inMemory = { dense: await read(paths.dense), sparse: await read(paths.sparse) }
 process.env['TUTTI_SCRATCH_ABOVE'] = '1000'
 const onDisk = { dense: await read(paths.dense), sparse: await read(paths.sparse) }

@@ -113,8 +113,6 @@ function findBenchmark(name: string, folders: readonly string[], names: readonly
   if (isModuleFile(name)) return resolve(name)
   const found = folders.map((folder) => join(folder, name, 'main.ts')).find((file) => existsSync(file))
   if (found !== undefined) return found
-  // Releases up to 0.4.0 had this name.
-  if (name === 'fit' && names.includes('jobs')) return findBenchmark('jobs', folders, names)
   const hint =
     didYouMean(name, names) ||
     (names.length === 0 ? ' — there are none here (they come with a clone)' : ` — expected one of ${names.join(', ')}`)

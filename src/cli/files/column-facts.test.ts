@@ -31,7 +31,7 @@ test('numbersAsClasses warns of many numeric classes, unless --task was given', 
 const reviews = (labels: readonly string[]) =>
   fromRecords(
     Array.from({ length: 30 }, (_, row) => ({ id: `r${row}`, text: `one of ${row} good films`, label: labels[row % labels.length] })),
-    { label: 'label' },
+    { target: 'label' },
   )
 
 test('IDs differ from free text, and their note names the flags that keep them', () => {

@@ -9,7 +9,7 @@ import { ColumnReader, sampledRows } from '../readers/column-table.ts'
 import { usualLast } from '../readers/json.ts'
 import { Parts } from '../readers/parts.ts'
 import { checkOptions } from '../readers/read-file.ts'
-import { type TableOptions, tableOptions, withTargetAs } from '../readers/table-options.ts'
+import { type TableOptions, tableOptions } from '../readers/table-options.ts'
 import { warnOfTargetOptions } from '../readers/unused-options.ts'
 
 const area = 'fromRecords'
@@ -25,8 +25,7 @@ const path = 'records'
  * @throws {DataError} for a value that does not suit its column; the message names the row, counted from 0
  * @throws {ConfigError} if an option names an unknown column
  */
-export function fromRecords(records: readonly object[], given: TableOptions = {}): Dataset {
-  const options = withTargetAs('target', area, given)
+export function fromRecords(records: readonly object[], options: TableOptions = {}): Dataset {
   requireOptions(area, options, tableOptions)
   checkOptions(area, options)
   const keys = keysOf(records)

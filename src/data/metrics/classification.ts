@@ -36,9 +36,7 @@ export interface ConfusionOptions extends ClassOptions {
 
 /** Counts the rows by true class (down) and predicted class (across). `matrix[1][0]` counts rows of class 1 predicted as class 0. */
 export function confusionMatrix(truth: Truth, predictions: ArrayLike<Label>, options: ConfusionOptions = {}): number[][] {
-  // Released programs pass true for 'all', and false for counts.
-  const checked = typeof options.normalize === 'boolean' ? { ...options, normalize: undefined } : options
-  checkOptions('confusionMatrix', checked, { ...commonOptions, labels: kinds.array, normalize: oneOf('true', 'pred', 'all') })
+  checkOptions('confusionMatrix', options, { ...commonOptions, labels: kinds.array, normalize: oneOf('true', 'pred', 'all') })
   const pairs = pairsOf('confusionMatrix', truth, predictions, options)
   const all = countPairs(pairs)
   if (options.labels === undefined && pairs.labels.length === 1)

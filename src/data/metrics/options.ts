@@ -6,7 +6,7 @@ import { warn } from '../../base/warn.ts'
 export const commonOptions: KnownOptions = { sampleWeight: true, classes: true }
 
 /**
- * Like `requireOptions`, but an unknown name gives only a warning, because released programs may pass such names.
+ * Like `requireOptions`, but an unknown name gives only a warning, so that a caller can pass one object to several metrics.
  * @throws {ConfigError} for an invalid value
  */
 export function checkOptions(who: string, given: object, known: KnownOptions = commonOptions): void {

@@ -238,7 +238,7 @@ describe('automaticPreparation', () => {
 test('transform parses numbers in the format of the training file, also after saving', async () => {
   const path = join(folder, 'sales.csv')
   writeFileSync(path, 'Umsatz;Quote\n1.200,5;41,2%\n800,25;8,5%\n')
-  const scaler = new StandardScaler().fit(await data.readCsv(path, { label: 'none' }))
+  const scaler = new StandardScaler().fit(await data.readCsv(path, { target: 'none' }))
   for (const each of [scaler, new StandardScaler().fromJSON(JSON.parse(JSON.stringify(scaler)))]) {
     const read = (Umsatz: number | string, Quote: number | string): number[] => [...each.transform([{ Umsatz, Quote }]).features.values]
     expect(read('1.200', '41,2%')).toEqual(read(1200, 41.2))

@@ -1,7 +1,7 @@
 import { type Dataset, type DatasetParts, isDataset } from '../dataset.ts'
 import { lazyOf, lazyTensor } from '../disk/lazy-tensor.ts'
 import { changeDataset, makeDataset } from '../make-dataset.ts'
-import { CheckpointError, NotFittedError } from '../../base/errors.ts'
+import { CheckpointError, ConfigError, NotFittedError } from '../../base/errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { type FitTarget, givenTarget, type TargetUse } from './fit-target.ts'
@@ -19,7 +19,7 @@ import { readSavedJson } from './read-saved-json.ts'
 import { isTargetRule, type Part, type Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
-import { warn, warningScope } from '../../base/warn.ts'
+import { warningScope } from '../../base/warn.ts'
 import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
 import { type ColumnBlock, isColumnBlock } from './column-block.ts'
 
@@ -41,12 +41,11 @@ function plainOptions(options: object, known: KnownOptions): object {
   return Object.fromEntries(given.map(([name, value]) => [name, respelled(value, known[name])]))
 }
 
-/** Callers in JavaScript may pass the options of an estimator's `fit`. This is no error, because released programs may do so. */
-function warnOfFitOptions(who: string, given: readonly unknown[]): void {
-  const names = given
-    .filter(kinds.object.fits)
-    .flatMap((options) => ['sampleWeight', 'groups'].filter((name) => name in (options as object)))
-  for (const name of names) warn(`${who}.fit: ${name} has no effect, because all rows count equally (leave it out)`)
+/** @throws {ConfigError} for the options of an estimator's `fit`, which callers in JavaScript may pass */
+function refuseFitOptions(who: string, given: readonly unknown[]): void {
+  const options = given.filter(kinds.object.fits) as object[]
+  const name = ['sampleWeight', 'groups'].find((each) => options.some((own) => each in own))
+  if (name) throw new ConfigError(`${who}.fit: ${name} has no effect, because all rows count equally (leave it out)`)
 }
 
 /** A dataset with new columns. If the rows are a dataset, it keeps their name, target and classes. */
@@ -92,7 +91,7 @@ export abstract class Transformer {
    */
   fit(rows: TableRows, y?: FitTarget): this
   fit(rows: TableRows, y?: FitTarget, options?: unknown): this {
-    warnOfFitOptions(this.constructor.name, [y, options])
+    refuseFitOptions(this.constructor.name, [y, options])
     this.#learn(rows, y)
     return this
   }
@@ -177,7 +176,7 @@ export abstract class Transformer {
   /** Fits the transformer and transforms the same rows. `TargetEncoder` and `StringEncoder` encode each row without its own target. */
   fitTransform(rows: TableRows, ...rest: [y?: FitTarget | undefined]): Dataset {
     if (!this.usesTarget) return this.fit(rows, ...rest).transform(rows)
-    warnOfFitOptions(this.constructor.name, rest)
+    refuseFitOptions(this.constructor.name, rest)
     return this.crossFit(rows, rest[0])
   }
 

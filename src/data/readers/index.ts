@@ -10,7 +10,7 @@ import { libsvm, type LibsvmOptions } from './libsvm.ts'
 import { numpy, type NumpyOptions } from './numpy.ts'
 import { parquet } from './parquet.ts'
 import type { Reader, ReadOptions } from './reader.ts'
-import { type TableOptions, withTargetAs } from './table-options.ts'
+import type { TableOptions } from './table-options.ts'
 import { xlsx, type XlsxOptions } from './xlsx.ts'
 
 /** Options of each reader, by its id. */
@@ -31,11 +31,11 @@ export interface ReaderOptions {
 /** Id of a reader. */
 export type ReaderId = keyof ReaderOptions
 
-/** Makes a reader accept `signal` among its options, and `label` for `target`, because stored sources use that name. */
+/** Makes a reader accept `signal` among its options. */
 function withCommonOptions(reader: Reader): Reader {
   const read: Reader['read'] = async (path, given = {}, outer = {}, parts = undefined) => {
     const [options, context] = splitContext(reader.id, given, outer)
-    return await reader.read(path, withTargetAs('target', reader.id, options), context, parts)
+    return await reader.read(path, options, context, parts)
   }
   return { ...reader, read }
 }

@@ -22,8 +22,6 @@ import { readQids, unusedQids } from './libsvm-queries.ts'
 export interface LibsvmOptions extends ReadOptions {
   /** `none` leaves out the labels, and accepts lines without one. */
   readonly target?: 'none'
-  /** @deprecated The older name of `target`. */
-  readonly label?: 'none'
   /** Number of features d (default: the largest index found). A larger index is an error. */
   readonly dims?: number
   /** The index of the first feature (default: 0 if any line has index 0, as in files of scikit-learn, otherwise 1). */

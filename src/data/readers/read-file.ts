@@ -17,7 +17,7 @@ import { readerById, readers, type ReaderId, type ReaderOptions } from './index.
 import type { LibsvmOptions } from './libsvm.ts'
 import { Parts } from './parts.ts'
 import { type Reader, type ReadOptions, textList } from './reader.ts'
-import { type SelectingOptions, type TableOptions, withTargetAs } from './table-options.ts'
+import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { checkUnusedOptions } from './unused-options.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
@@ -68,7 +68,7 @@ export async function readFile<R extends ReaderId = ReaderId>(
   const { targets, ...others } = rest as TableOptions & Pick<ReadFileOptions, 'targets'>
   if (targets === undefined || reader.id === 'numpy' || !('ignore' in reader.options)) return readWith(reader, path, rest, context)
   requireKind('readFile', 'targets', textList, targets)
-  const other = (['target', 'label', 'classes', 'task'] as const).find((name) => others[name] !== undefined)
+  const other = (['target', 'classes', 'task'] as const).find((name) => others[name] !== undefined)
   if (other) throw new ConfigError(`readFile: targets and ${other} exclude each other — expected one of them (leave out ${other})`)
   return withTargetColumns(await readWith<TableOptions>(reader, path, { ...others, target: 'none' }, context), targets)
 }
@@ -101,8 +101,7 @@ async function readWith<O extends ReadOptions>(
   inner: SelectingOptions = {},
 ): Promise<Dataset> {
   using _warnings = warningScope()
-  const [plain, context] = splitContext<O>(reader.id, given, outer)
-  const options = withTargetAs('target', reader.id, plain)
+  const [options, context] = splitContext<O>(reader.id, given, outer)
   const { target } = options as TableOptions
   if (target !== undefined && !('ignore' in reader.options) && !(target === 'none' && 'target' in reader.options)) {
     const what = `${reader.id}: ${basename(path)} has no columns to choose the target from`
@@ -129,8 +128,7 @@ async function readWith<O extends ReadOptions>(
   // The paths are absolute, because another process may have a different working directory.
   const counts = files ? parts.counts.map((part) => ({ ...part, path: resolve(part.path) })) : []
   const index = counts.length > 0 ? { parts: { files: counts, ...(parts.settled && { settled: parts.settled }) } } : {}
-  const stored = withTargetAs('label', reader.id, { ...options, ...settled })
-  const source = { kind: 'file', path: resolve(path), reader: reader.id, options: stored, ...index } as const
+  const source = { kind: 'file', path: resolve(path), reader: reader.id, options: { ...options, ...settled }, ...index } as const
   // If no row was dropped, workers can find their rows by counting lines.
   const { unlabelled, ...strict } = source.options as TableOptions
   const needsOption = unlabelled === 'keep' || dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true

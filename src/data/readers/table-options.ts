@@ -1,5 +1,4 @@
-import { ConfigError } from '../../base/errors.ts'
-import { kinds, type Kind, type KnownOptions, oneOf, shown } from '../../base/option-checks.ts'
+import { kinds, type Kind, type KnownOptions, oneOf } from '../../base/option-checks.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { type ReadOptions, readOptions, textList } from './reader.ts'
 import type { SourceTypes } from './source-types.ts'
@@ -11,8 +10,6 @@ export interface TableOptions extends ReadOptions {
    * (default: `last`). To select a column that is called first, last or none, use its number.
    */
   readonly target?: 'first' | 'last' | 'none' | (string & {}) | number
-  /** @deprecated The older name of `target`. */
-  readonly label?: 'first' | 'last' | 'none' | (string & {}) | number
   /** Columns to leave out, by name or number. */
   readonly ignore?: readonly (string | number)[]
   /**
@@ -119,22 +116,6 @@ export const tableOptions: KnownOptions = {
   stripLabel: kinds.text,
   detect: oneOf('basic', 'full'),
   dtype: oneOf('float32', 'float64'),
-}
-
-/**
- * Returns the options with the target column under one of its two names. Readers know only `target`. A `DatasetSource` stores `label`, so
- * that it equals the source that earlier releases wrote.
- * @throws {ConfigError} if the two names have different values
- */
-export function withTargetAs<O extends object>(name: 'target' | 'label', area: string, options: O): O {
-  if (!kinds.object.fits(options)) return options
-  const { label, target = label } = options as TableOptions
-  if (label !== undefined && !Object.is(label, target)) {
-    const got = `${shown(target)} and ${shown(label)}`
-    throw new ConfigError(`${area}: target and its older name label differ — expected one column, got ${got} (leave out label)`)
-  }
-  const entries = Object.entries(options).map((entry) => (entry[0] === 'target' || entry[0] === 'label' ? [name, target] : entry))
-  return Object.fromEntries(entries) as O
 }
 
 /** Options for arrays with separate labels. */

@@ -87,7 +87,7 @@ export function windows(dataset: Dataset, options: WindowOptions): Windows {
   return { train, next: makeDataset(rowsOf('next')), channels, notes, restore }
 }
 
-/** Programs for tutti 0.4.0 may pass irregular times, so these give a warning instead of an error. */
+/** Irregular times give a warning and a guessed step. */
 function seriesDespiteDoubts(dataset: Dataset, options: SeriesOptions): RegularSeries {
   const doubts = new Set<string>()
   const found = regularSeries(dataset, { ...options, onDoubt: (text) => void doubts.add(text) })

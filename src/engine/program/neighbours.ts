@@ -12,12 +12,12 @@ export interface Talk {
 }
 
 /**
- * Every worker sends an array to its neighbours and receives theirs. `tellNeighbours` is an alias.
+ * Every worker sends an array to its neighbours and receives theirs.
  * @param neighbours - The neighbours of each worker, such as `overlay('ring', worldSize)`; all workers need the same number
- * @param options - With `onlyChanges` (alias: `onlyNews`), the array is sent only if its last `combine` changed it; otherwise one number is sent
+ * @param options - With `onlyChanges`, the array is sent only if its last `combine` changed it; otherwise one number is sent
  * @throws {ConfigError} if a worker has no neighbours, or not as many as another
  */
-export function sendToNeighbours(neighbours: Neighbours, array: string, options: { onlyChanges?: boolean; onlyNews?: boolean } = {}): Talk {
+export function sendToNeighbours(neighbours: Neighbours, array: string, options: { onlyChanges?: boolean } = {}): Talk {
   const [count = 0, ...others] = neighbours.map(({ length }) => length)
   if (count === 0)
     throw new ConfigError(`neighbours: a worker has no neighbour — expected at least 2 workers, got ${neighbours.length}`, {
@@ -28,7 +28,7 @@ export function sendToNeighbours(neighbours: Neighbours, array: string, options:
       `neighbours: expected the same number for each worker, got ${[count, ...others].join(', ')} (use a ring, or a full graph)`,
     )
   const heard = Array.from({ length: count }, (_, n) => `heard ${n}`)
-  const news = (options.onlyChanges ?? options.onlyNews) ? { news: true } : {}
+  const news = options.onlyChanges ? { news: true } : {}
   const talk = neighbours.map((own, rank) =>
     on(
       rank,
@@ -42,6 +42,3 @@ export function sendToNeighbours(neighbours: Neighbours, array: string, options:
     talk: [...talk, { do: 'join' }],
   }
 }
-
-/** The released name of {@link sendToNeighbours}. */
-export const tellNeighbours = sendToNeighbours

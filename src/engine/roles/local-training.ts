@@ -53,8 +53,8 @@ export interface LearningSpec extends Omit<Learning, 'model'> {
 export type LearningInput = { readonly learning?: LearningSpec }
 
 /** Reads the settings of `train` from `site.input`. @throws {ConfigError} if the system was started without a network */
-export function learningIn(input: LearningInput | Site['options']): Learning & Pick<LearningSpec, 'schedule' | 'partition'> {
-  const { learning }: LearningInput = input
+export function learningIn(input: LearningInput): Learning & Pick<LearningSpec, 'schedule' | 'partition'> {
+  const { learning } = input
   if (learning === undefined)
     throw new ConfigError(
       'roles: there is no network to learn — expected train({ model, data, system }), got fit (or --workload mlp/mnist)',

@@ -193,7 +193,7 @@ function roleNamed({ roles }: RoleCode, name: string): Role {
 
 /** The sizes of a job, which are known before its rows are loaded. */
 export function shapeOf(job: Pick<RoleJob, 'rows' | 'maxSteps' | 'options' | 'input' | 'hasSpareMemory'>, worldSize: number): RoleShape {
-  const { rows: plan, maxSteps, input } = job
+  const { rows: plan, maxSteps, options, input } = job
   const { rows, width, classes = [], entries, featureDtype } = plan
   return {
     rows,
@@ -201,8 +201,7 @@ export function shapeOf(job: Pick<RoleJob, 'rows' | 'maxSteps' | 'options' | 'in
     classes: classes.length,
     worldSize,
     maxSteps,
-    // Systems that were written for version 0.3 or earlier read their input from the options.
-    options: { ...job.options, ...input },
+    options,
     input,
     ownRows: largestBlock(plan),
     isSparse: entries !== undefined,

@@ -112,9 +112,6 @@ export interface Messages {
   readonly lost: ReadonlySet<number>
 }
 
-/** The released name of {@link Messages}. */
-export type Letters = Messages
-
 /** Collectives. All workers must make the same calls in the same order. Between sites, only those that sum are allowed. */
 export interface Sums {
   /** Sums over all workers, in place. */
@@ -345,8 +342,6 @@ export interface RoleCode<Memory = unknown, O extends Options = Options, Input =
   readonly takesCodes?: boolean
   /** The size of a worker's outbox, in bytes. With 0 there are no messages, which makes `sumStatistic` faster on `mpi` (default: 1 MiB). */
   readonly outboxBytes?: number
-  /** @deprecated It has no effect. It was a hint for the compiler of Node 20. */
-  readonly worksInKernels?: boolean
   /** Whether a run of this shape needs its outbox (default: true). */
   sendsMessages?(shape: RoleShape<O, Input>): boolean
 }

@@ -32,7 +32,7 @@ export const methodNames = Object.keys(methods) as Method[]
 /** @throws {ConfigError} if the requested method does not suit the model */
 export function chooseMethod(setting: Setting, requested: Method | 'auto'): Suited & { readonly method: Method } {
   for (const method of requested === 'auto' ? methodNames : [requested]) {
-    // By default, a calibrated linear model is explained in probabilities, as released programs expect.
+    // By default, a calibrated linear model is explained in probabilities.
     const suited = (requested === 'auto' && method === 'linear' ? linearShap : methods[method])(setting)
     if (suited) return { ...suited, method }
   }

@@ -53,7 +53,7 @@ export interface RowToLabel {
   readonly certainty?: number
 }
 
-const { system, systemOptions, data: _, maxSteps, input, extra, sampleWeight, partition, ...ofWorkers } = fitOptions
+const { system, systemOptions, data: _, maxSteps, input, sampleWeight, partition, ...ofWorkers } = fitOptions
 const known = { ...ofWorkers, count: kinds.count, strategy: oneOf(...strategies), y: kinds.array }
 
 /**

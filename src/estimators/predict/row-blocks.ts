@@ -123,7 +123,7 @@ async function withTarget(path: string, options: RowOptions, width: number): Pro
   return found === width + 1 ? options : all
 }
 
-/** Whether the columns before the last one fit the model, and include the kept one. Released versions read every such file in this way. */
+/** Whether the columns before the last one fit the model, and include the kept one. */
 async function keepsFeature(path: string, { ignore = [], ...options }: RowOptions, width: number): Promise<boolean> {
   const first = await readFile(path, { ...options, target: 'none', rows: 1 })
   const keepsLast = ignore.some((column) => column === width || column === first.featureNames?.[width])

@@ -16,7 +16,7 @@ const noise = (row: number, stream = 0): number => word(7, stream, row, 0) / 2 *
 const table = (record: (row: number) => object, length = 600) =>
   fromRecords(
     Array.from({ length }, (_, row) => ({ other: noise(row, 9), ...record(row) })),
-    { label: 'y' },
+    { target: 'y' },
   )
 const classOf = (row: number): string => (noise(row) < 0.3 ? 'yes' : 'no')
 const flipped = (row: number, share: number): boolean => (classOf(row) === 'yes') !== noise(row, 1) < share

@@ -168,7 +168,7 @@ describe('a model that was trained on a file predicts the same for other formats
     (_, i) => `${1 + i}/3/2024,${['True', 'False'][i % 2]},${['a', 'NA', 'unknown'][i % 3]},${i % 5 === 0 ? -1 : i},0.5`,
   )
   writeFileSync(learned, `day,member,kind,age,y\n${lines.join('\n')}\n`)
-  const rowsOf = (path: string, options: object = {}) => data.readFile(path, { label: 'none', ...options })
+  const rowsOf = (path: string, options: object = {}) => data.readFile(path, { target: 'none', ...options })
   const table = await data.readFile(learned, { missingValues: ['-1', 'unknown'] })
   const preparation = new ColumnTransformer([
     ['numbers', [new SimpleImputer(), new StandardScaler()], 'numbers'],
@@ -252,7 +252,7 @@ describe('dates and times in a different format than in training', () => {
     return path
   }
   const modelOn = async (name: string, text: string, known: 'columns' | 'preparation'): Promise<TrainedModel> => {
-    const rows = await data.readFile(put(name, text), { label: 'none', dtype: 'float64' })
+    const rows = await data.readFile(put(name, text), { target: 'none', dtype: 'float64' })
     const own =
       known === 'columns' ? tableOfRows(rows) : { preparation: new ColumnTransformer([['all', new SimpleImputer(), [0]]]).fit(rows) }
     const same = nn.mlp([1, 1], 'same')
@@ -280,7 +280,7 @@ describe('dates and times in a different format than in training', () => {
       'data: column at of the table has the wrong type — expected a time such as 08:15, as in training, got a date such as 2024-12-31 in row 0 (use the same type as in training)',
     )
     const dates = put('dates.csv', 'at\n2009-05-15\n')
-    await expect(model.predict(await data.readFile(dates, { label: 'none' }))).rejects.toThrow('expected a time such as 08:15')
+    await expect(model.predict(await data.readFile(dates, { target: 'none' }))).rejects.toThrow('expected a time such as 08:15')
     expect((await tutti('predict', join(folder, `times-${known}.csv.onnx`), dates)).stderr).toMatch(
       /column 0 \(at\) cannot be read — expected a time such as 08:15, got '2009-05-15'/,
     )

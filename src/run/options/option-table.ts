@@ -137,7 +137,6 @@ export const fitSpec = {
   data: { doc: 'The dataset' },
   maxSteps: { doc: 'Maximum number of steps', default: 300, kind: 'count' },
   input: { doc: 'Plain data that the system reads from `site.input`, such as initial centres' },
-  extra: { doc: 'The former name of `input`', kind: 'object' },
   checkpointEverySeconds: { doc: 'Time between checkpoints, in seconds', default: 60, kind: 'notNegative' },
 } as const satisfies OptionTable
 

@@ -157,7 +157,7 @@ export class SiteTable implements EstimatorDelegate {
   readonly train = (spec: TrainSpec, options: RunOptions): Promise<TrainRun> => trainNetwork(this, spec, options)
 
   async #fit({ steps, rows }: Prepared, spec: FitSpec, options: RunOptions): Promise<FitRun> {
-    const input = { ...spec.input, ...spec.extra }
+    const input = { ...spec.input }
     const job = {
       kind: 'fit',
       maxSteps: spec.maxSteps ?? 300,

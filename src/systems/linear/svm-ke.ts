@@ -99,7 +99,8 @@ export const svmKe = defineRoleSystem({
       if (site.classes === 0) throw new DataError('svm-ke: the target cannot be learned — expected classes, got values')
       // Workloads set some of these options, so they are no error.
       for (const [name, spec] of Object.entries(kernel === 'none' ? kernelOptions : { ...dualOptions, ...sweepOptions }))
-        if (site.rank === 0 && options[name] !== spec.default) warn(`svm-ke: ${name} has no effect with kernel=${kernel}`)
+        if (site.rank === 0 && options[name as keyof typeof options] !== spec.default)
+          warn(`svm-ke: ${name} has no effect with kernel=${kernel}`)
       if (kernel !== 'none') return { state: yield* combineLocalMachines(site as MachineSite, splits) }
 
       const { outputs } = outputsOf(site)

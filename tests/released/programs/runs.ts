@@ -1,7 +1,7 @@
 /** Runs written for 0.3.0. That release was interrupted in each of them, and wrote the folders in `../0.3.0/interrupted/`. */
 import { data, fit, GridSearchCV, HistGradientBoostingClassifier, nn, optim, type RunOptions, stream, train } from 'tutti'
 import { autofit, DecisionTreeClassifier, LogisticRegression, MLPClassifier } from 'tutti'
-import withExtra from './with-extra.ts'
+import withInput from './with-input.ts'
 
 /** Where a run writes, and where it resumes. */
 interface Folders {
@@ -21,7 +21,7 @@ export const records = Array.from({ length: 2000 }, (_, row) => {
   const [a, b, c] = [((row * 37) % 64) / 32 - 1, ((row * 11) % 29) / 16 - 1, ((row * 7) % 13) / 8 - 1]
   return { a, b, c, kind: a + b + ((row * 5) % 7) / 8 > 0.25 ? 'high' : 'low' }
 })
-export const table = () => data.fromRecords(records.slice(0, 160), { label: 'kind' })
+export const table = () => data.fromRecords(records.slice(0, 160), { target: 'kind' })
 
 export const network = () => nn.mlp([3, 4, 2])
 
@@ -51,8 +51,8 @@ export const runs: Readonly<Record<string, Run>> = {
   'fl-fedavg': byRoles('fl-fedavg', { clients: 4, share: 1, epochs: 1 }, 40),
   sblast: byRoles('sblast', {}, 30),
   'with-extra': async (folders, options) => {
-    const extra = { start: Float64Array.of(0, 8), goal: { at: [4, 2] } }
-    return stateOf((await fit({ system: withExtra, extra, maxSteps: 200, workers: 2, ...folders }, options)).state)
+    const input = { start: Float64Array.of(0, 8), goal: { at: [4, 2] } }
+    return stateOf((await fit({ system: withInput, input, maxSteps: 200, workers: 2, ...folders }, options)).state)
   },
   'rl-ppo': agent('rl-ppo', { environments: 2, epochs: 1 }),
   'rl-dqn': agent('rl-dqn', { capacity: 200, start: 100, batch: 8 }),

@@ -1,23 +1,13 @@
 /** Small programs written for 0.3.0. `../0.3.0/answers.json` has what they returned with that release. */
 import { join } from 'node:path'
-import { data, fit, loadEstimator, loadModel, loadPolicy, loadPretrained, OnnxModel, type Pipeline, StreamModel } from 'tutti'
-import { records, table } from './runs.ts'
-import withExtra from './with-extra.ts'
-import withLoadAbove from './with-load-above.ts'
+import { loadEstimator, loadModel, loadPolicy, loadPretrained, OnnxModel, type Pipeline, StreamModel } from 'tutti'
+import { records } from './runs.ts'
 
 const customers = [
   { age: 59, region: 'south', plan: 'basic', monthly: 9.89, calls: 3 },
   { age: 23, region: 'north', plan: 'plus', monthly: 24.96, calls: 8 },
 ]
 const texts = ['a quiet, moving film', 'dull and far too long']
-
-const shapeOf = ({ rows, featureNames, targetName, classes, target }: data.Dataset) => ({
-  rows,
-  featureNames,
-  targetName,
-  classes,
-  target: target?.values,
-})
 
 /** Each program gets the folder with the files of the release. */
 export const uses: Readonly<Record<string, (folder: string) => Promise<unknown>>> = {
@@ -53,22 +43,6 @@ export const uses: Readonly<Record<string, (folder: string) => Promise<unknown>>
   'loadPretrained opens a folder': async (folder) => {
     await using model = await loadPretrained(join(folder, '../../golden/pretrained/bert'), { maxTokens: 8 })
     return await model.predict(texts)
-  },
-  'label names the target of a reader': async (folder) => {
-    const [csv, libsvm] = [join(folder, 'rows.csv'), join(folder, 'rows.libsvm')]
-    const read = ['plan', 'first', 'last', 'none', 2].map((label) => data.readCsv(csv, { label }))
-    read.push(data.readFile(csv, { label: 'plan' }), data.readLibsvm(libsvm, { label: 'none' }))
-    return [...(await Promise.all(read)), data.fromRecords(customers, { label: 'plan' })].map(shapeOf)
-  },
-  'a role reads extra from site.options': async () => {
-    const extra = { start: Float64Array.of(0, 8), goal: { at: [4, 2] } }
-    const { state, config } = await fit({ system: withExtra, systemOptions: { rate: 0.5 }, extra, maxSteps: 2, workers: 2 })
-    return [state, config.systemOptions, config.programHash]
-  },
-  'loadAbove loads its four files': async () => {
-    // The files read the options of the built-in systems that use them.
-    const extra = { grid: 3, trials: 2, seconds: 0, members: 1, heldOutFolds: 0 }
-    return (await fit({ system: withLoadAbove, data: table(), extra })).state
   },
 }
 

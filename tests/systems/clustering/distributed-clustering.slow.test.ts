@@ -37,8 +37,8 @@ describe('km-oliva', () => {
 
   it('finds the means of clusters whose sensors are not neighbours', async () => {
     const rows = tableOf([[0], [10], [1], [11], [2], [15]])
-    const extra = { initialCenters: [0, 10] }
-    const run = await learn({ system, data: rows, fabric, workers: 6, extra, systemOptions: { k: 2, links: 'ring' } })
+    const input = { initialCenters: [0, 10] }
+    const run = await learn({ system, data: rows, fabric, workers: 6, input, systemOptions: { k: 2, links: 'ring' } })
     expect(centresOf(run)).toEqual([1, 12])
     expect(linksOf(run).filter(({ from, to, bytes }) => bytes > 0 && ![1, 5].includes(Math.abs(from - to)))).toEqual([])
   })
@@ -73,11 +73,11 @@ describe('km-distdim', () => {
   it('weights each combination of labels by its rows', async () => {
     // Without weights, the single far row would be a cluster.
     const rows = tableOf([...Array.from({ length: 198 }, (_, i) => [10 * (i % 2), 0]), [10, 25]])
-    const extra = { initialCenters: [0, 0, 10, 14] }
+    const input = { initialCenters: [0, 0, 10, 14] }
     const run = await learn({ system, data: rows, fabric, workers: 2, systemOptions: { k: 2 }, seed: 2 })
     expect(centresOf(run).toSorted((a, b) => a - b)).toEqual([0, 0, 0.25, 10])
     // These initial centres lead to that local minimum.
-    expect(centresOf(await learn({ system, data: rows, fabric, workers: 2, systemOptions: { k: 2 }, extra }))).toEqual([5, 0, 10, 25])
+    expect(centresOf(await learn({ system, data: rows, fabric, workers: 2, systemOptions: { k: 2 }, input }))).toEqual([5, 0, 10, 25])
   })
 
   it('finds clusters that no worker sees, and sends the bytes of its formula', async () => {

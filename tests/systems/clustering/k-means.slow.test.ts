@@ -8,7 +8,7 @@ import { slow } from '../../slow.ts'
 const [peers, seed] = [12, 5]
 const central = { system: 'km-lloyd', workers: 1, rows: 3000, seed } as const
 const start = await runWhole('kmeans/blobs-small', { ...central, until: { steps: 1 }, systemOptions: { untilMaxSteps: true } })
-const given = { extra: { initialCenters: Array.from(start.learned['centers']!.values) } }
+const given = { input: { initialCenters: Array.from(start.learned['centers']!.values) } }
 const whole = await runWhole('kmeans/blobs-small', { ...central, ...given, systemOptions: { init: 'given' } })
 
 function run(system: string, options = {}): Promise<WholeRun> {
@@ -80,12 +80,12 @@ describe('km-wsn-consensus', () => {
   })
 
   it('makes every row a centre if there are more clusters than rows', async () => {
-    const result = await run('km-wsn-consensus', { extra: undefined, workers: 3, rows: 20, systemOptions: { k: 25 }, until: { steps: 3 } })
+    const result = await run('km-wsn-consensus', { input: undefined, workers: 3, rows: 20, systemOptions: { k: 25 }, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeCloseTo(0, 6)
   })
 
   it('chooses its own initial centres if none are given', slow, async () => {
-    const result = await run('km-wsn-consensus', { extra: undefined, until: { steps: 3 } })
+    const result = await run('km-wsn-consensus', { input: undefined, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeLessThan(1.6 * (whole.summary.finalMetric as number))
   })
 })

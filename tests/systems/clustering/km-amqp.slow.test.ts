@@ -41,9 +41,9 @@ describe('without a broker', () => {
   it('gives the same result if it cuts a long chunk into slices', slow, async () => {
     const many = await data.load('blobs', { rows: 10_000, testRows: 0, dims: 128 })
     // Choosing so many centres would take much longer than the step.
-    const extra = { initialCenters: Array.from(many.features.values.subarray(0, 256 * 128)) }
+    const input = { initialCenters: Array.from(many.features.values.subarray(0, 256 * 128)) }
     const inChunks = (count: number) =>
-      run('none', { data: many, extra, maxSteps: 1, systemOptions: { k: 256, chunks: count, broker: 'none' } })
+      run('none', { data: many, input, maxSteps: 1, systemOptions: { k: 256, chunks: count, broker: 'none' } })
     const [long, short] = [await inChunks(1), await inChunks(4)]
     expect(long.ofRows).toEqual(short.ofRows)
     expect(long.summary.finalMetric! / short.summary.finalMetric!).toBeCloseTo(1, 6)

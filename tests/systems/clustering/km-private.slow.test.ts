@@ -98,9 +98,9 @@ it.each([
 })
 
 it('sends the bytes of its formula', slow, async () => {
-  const extra = { initialCenters: [...rows[1]!, ...rows[2]!] }
+  const input = { initialCenters: [...rows[1]!, ...rows[2]!] }
   const run = (maxSteps: number, proofRounds: number) =>
-    learn({ ...spec, system: 'km-private', systemOptions: { k, proofRounds }, extra, maxSteps })
+    learn({ ...spec, system: 'km-private', systemOptions: { k, proofRounds }, input, maxSteps })
   const [one, two, longer] = [messageBytes(await run(1, 1)), messageBytes(await run(2, 1)), messageBytes(await run(1, 2))]
   expect((two - one) / workers).toBe(2 * (workers - 1) * (16 * (k * (d + 1) + 1) + 48))
   expect((longer - one) / workers).toBe((workers - 1) * 417)

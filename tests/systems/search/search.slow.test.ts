@@ -9,11 +9,11 @@ const rows = await data.load('linear', { rows: 90, testRows: 0, dims: 4 })
 const numbers = Int32Array.from({ length: rows.rows }, (_, row) => row)
 const folds = [0, 1].map((fold) => [numbers.filter((row) => row % 2 !== fold), numbers.filter((row) => row % 2 === fold)] as const)
 /** Good values of alpha are below 100, which is a fifth of this interval. */
-const extra = { model: { kind: 'Ridge' }, space: { alpha: { low: 1, high: 1e10, log: true } }, folds }
+const input = { model: { kind: 'Ridge' }, space: { alpha: { low: 1, high: 1e10, log: true } }, folds }
 
 type Spec = Parameters<typeof learn>[0]
 const search = async (spec: Spec, how?: Parameters<typeof learn>[1]) => {
-  const run = await learn({ data: rows, extra, ...spec }, how)
+  const run = await learn({ data: rows, input, ...spec }, how)
   const history = searchHistory(run.state)
   return { run, history, alphas: history.map(({ options }) => options['alpha'] as number) }
 }
@@ -92,11 +92,11 @@ describe.each([
 })
 
 it.each([
-  [{ system: 'automl-cv', extra: { model: extra.model } }, 'the input has a model but no space'],
-  [{ system: 'automl-cv', systemOptions: { points: 1000 }, extra: {} }, 'the grid is too large'],
-  [{ system: 'automl-tpe', extra: { ...extra, space: [{}, {}] } }, 'a model-based search needs one space'],
+  [{ system: 'automl-cv', input: { model: input.model } }, 'the input has a model but no space'],
+  [{ system: 'automl-cv', systemOptions: { points: 1000 }, input: {} }, 'the grid is too large'],
+  [{ system: 'automl-tpe', input: { ...input, space: [{}, {}] } }, 'a model-based search needs one space'],
   [{ system: 'automl-sha', systemOptions: { maxResources: 91 } }, 'expected at most the 90 rows'],
-  [{ system: 'automl-sha', extra: { ...extra, resource: 'maxIter' } }, 'maxResources is missing'],
+  [{ system: 'automl-sha', input: { ...input, resource: 'maxIter' } }, 'maxResources is missing'],
 ])('rejects a search that cannot run, case %#', slow, async (spec, message) => {
   await expect(search({ ...spec, workers: 2 })).rejects.toThrow(message)
 })

@@ -66,7 +66,7 @@ describe('st-kmeans', () => {
   const values = [1, 3, 5, 7, 20, 40]
   const centreWith = async (decay: number): Promise<number[]> =>
     valuesOf(
-      await learn('st-kmeans', column(values), { k: 1, decay, batchRows: 2, prepare: false }, { extra: { initialCenters: [99] } }),
+      await learn('st-kmeans', column(values), { k: 1, decay, batchRows: 2, prepare: false }, { input: { initialCenters: [99] } }),
       'centers',
     )
 
@@ -78,7 +78,7 @@ describe('st-kmeans', () => {
 
   it('gives a centre without rows one half of the largest cluster', slow, async () => {
     const rows = column(Array.from({ length: 200 }, (_, row) => 10 * (row % 2)))
-    const run = await learn('st-kmeans', rows, { k: 2, decay: 0.5, batchRows: 4, prepare: false }, { extra: { initialCenters: [5, 1000] } })
+    const run = await learn('st-kmeans', rows, { k: 2, decay: 0.5, batchRows: 4, prepare: false }, { input: { initialCenters: [5, 1000] } })
     expect(valuesOf(run, 'centers').sort((a, b) => a - b)).toEqual(near([0, 10]))
   })
 

@@ -20,8 +20,8 @@ const sea = datasetOf(streamTable('sea', 1000))
 const eager = { tau: 0.3, gracePeriod: 50 }
 
 function run(system: string, workers: number, rows: Dataset, systemOptions = {}, more = {}): Promise<Run> {
-  const extra = rows === awkward ? { nominal: [3, 4] } : {}
-  return fitSystem({ system, workers, data: rows, systemOptions, extra, fabric: 'virtual', maxSteps: 8, ...more })
+  const input = rows === awkward ? { nominal: [3, 4] } : {}
+  return fitSystem({ system, workers, data: rows, systemOptions, input, fabric: 'virtual', maxSteps: 8, ...more })
 }
 
 const nodesOf = ({ state }: Run): number => state['thresholds']!.values.length

@@ -66,15 +66,15 @@ const wide = await data.load('twonorm', { rows: 1200, testRows: 0, dims: 24 })
 
 const cases: [string, () => Dataset, object, Partial<FitSpec>?][] = [
   ['equal gains', () => amounts, { minRows: 1 }],
-  ['classes and categories', () => kinds, { minRows: 5 }, { extra: { categorical: [3] } }],
+  ['classes and categories', () => kinds, { minRows: 5 }, { input: { categorical: [3] } }],
   ['sampled and held-out rows', () => amounts, { drawn: 0.6, heldOut: 0.2, splits: 'rows', minRows: 2, loss: 'huber' }],
   [
     'weights and constraints',
     () => amounts,
     { minRows: 8 },
-    { extra: { monotonic }, sampleWeight: Array.from({ length: 200 }, (_, row) => row % 3) },
+    { input: { monotonic }, sampleWeight: Array.from({ length: 200 }, (_, row) => row % 3) },
   ],
-  ['sampled features', () => kinds, { minRows: 5, features: 0.4 }, { extra: { categorical: [3] } }],
+  ['sampled features', () => kinds, { minRows: 5, features: 0.4 }, { input: { categorical: [3] } }],
   ['a column that needs float64', () => tableOf(mixed(200, true)), { minRows: 1 }],
   ['features that seem exclusive in the sample', () => tableOf(mixed(45_000)), { minRows: 1, leaves: 60 }, { maxSteps: 2 }],
 ]

@@ -11,7 +11,7 @@ export function machineChecks(): Check[] {
     ok('processor', `${cpu}, ${counted(cores, 'core')} (${platform})`),
     ok('SIMD', simd.join(', ') || 'unknown'),
     memoryCheck(totalBytes, freeBytes),
-    nodeCheck(process.versions.node),
+    ok('Node', process.versions.node),
   ]
 }
 
@@ -21,9 +21,4 @@ function memoryCheck(totalBytes: number, freeBytes: number): Check {
   const detail = `${formatBytes(freeBytes)} free of ${formatBytes(totalBytes)}`
   if (freeBytes >= comfortableBytes) return ok('memory', detail)
   return problem('memory', detail, 'end other programs, or use fewer workers: the examples need about 1 GiB')
-}
-
-export function nodeCheck(version: string): Check {
-  if (Number.parseInt(version, 10) >= 26) return ok('Node', version)
-  return problem('Node', version, 'install Node 26 or newer from https://nodejs.org')
 }

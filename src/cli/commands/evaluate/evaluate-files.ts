@@ -19,7 +19,7 @@ import type { EvaluateFlags } from './evaluate.ts'
 import { deviceFlags } from '../../options/device-flags.ts'
 
 const applying = [
-  ...['target', 'label', 'rows', 'out', 'json', 'quiet', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
+  ...['target', 'rows', 'out', 'json', 'quiet', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
   ...deviceFlags,
   ...workerFlags.map(({ name }) => name),
 ]

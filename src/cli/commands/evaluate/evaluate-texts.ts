@@ -18,7 +18,7 @@ import { deviceFlags } from '../../options/device-flags.ts'
 import { deviceOf } from '../../../nn/device-choice.ts'
 
 const applying = [
-  ...['text', 'target', 'label', 'rows', 'generate', 'tokens', 'workers', 'out', 'json', 'quiet'],
+  ...['text', 'target', 'rows', 'generate', 'tokens', 'workers', 'out', 'json', 'quiet'],
   ...['query', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
   ...deviceFlags,
 ]

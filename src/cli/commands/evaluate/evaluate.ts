@@ -83,7 +83,7 @@ const onlyAtSites = ['group', 'test', 'epsilon']
 async function evaluate(from: string, file: string | undefined, command: Command, context: CommandContext): Promise<void> {
   const given = Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli')
   if (given.includes('group')) {
-    refuseAtSites(given, [...onlyAtSites, 'timeoutMs', 'target', 'label', 'out', 'json', 'quiet'])
+    refuseAtSites(given, [...onlyAtSites, 'timeoutMs', 'target', 'out', 'json', 'quiet'])
     requireSitePackages()
     return await (await import('./evaluate-group.ts')).evaluateGroup(from, file, command.opts(), context)
   }

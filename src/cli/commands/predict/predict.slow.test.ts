@@ -43,13 +43,6 @@ describe('tutti predict', () => {
     expect(stdout).toBe('0,0.5\n0,0.731059\n1,0.952574\n')
   })
 
-  it('accepts --label, the older name of --target', async () => {
-    const path = await csv('older.csv', 'a,kind,b\n1,y,0\n')
-    expect((await tutti('predict', model, path, '--label', 'kind')).stdout).toBe('0,0.731059\n')
-    const { exitCode, stderr } = await tutti('predict', model, path, '--label', 'kind', '--target', 'b')
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('predict: target and its older name label differ')])
-  })
-
   it('reads the parts of a pattern as one table', async () => {
     await csv('part-1.csv', 'id,a,b\nu,1,2\n')
     await csv('part-2.csv', 'id,a,b\n')

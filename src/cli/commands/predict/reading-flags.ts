@@ -1,8 +1,7 @@
-import { type Command, Option } from 'commander'
-import { withTargetAs } from '../../../data/readers/table-options.ts'
+import type { Command } from 'commander'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { argument, parseCells, parseNumber, parseOneOf } from '../../terminal/parse.ts'
-import { type FileReading, layoutFlags } from '../../../estimators/predict/file-reading.ts'
+import { layoutFlags } from '../../../estimators/predict/file-reading.ts'
 
 /** Adds the flags for reading files, except `--keep`, which each command describes in its own way. */
 export function addReadingFlags(command: Command): Command {
@@ -11,11 +10,6 @@ export function addReadingFlags(command: Command): Command {
     .map((option) => ({ ...option, group: 'Options:' }))
   return addOptions(command, shared)
     .option('--target <column>', 'target column of CSV files, which is ignored: first, last, a name, or a number from 0')
-    .addOption(new Option('--label <column>', 'the older name of --target').hideHelp())
-    .hook('preAction', () => {
-      const { target } = withTargetAs('target', command.name(), command.opts<FileReading>())
-      if (target !== undefined) command.setOptionValueWithSource('target', target, 'cli')
-    })
     .option('--no-header', 'CSV files have no header (default: detected)')
     .option('--delimiter <character>', 'field separator of CSV files (default: detected)')
     .option('--decimal <.|,>', 'decimal separator of CSV files (default: detected)', argument(parseOneOf(['.', ','])))

@@ -260,7 +260,7 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
 
   #job(x: RawRows, y: Target | undefined, labelled: Labelled, given: SearchFitOptions): SearchJob {
     const who = this.constructor.name
-    const { data: _, maxSteps, input, extra, ...known } = fitOptions
+    const { data: _, maxSteps, input, ...known } = fitOptions
     requireOptions(`${who}.fit`, given, { ...known, groups: kinds.array })
     const { estimator: model, cv, errorScore, returnTrainScore } = this.options as Required<SearchOptions>
     const spaces = this.#spaces

@@ -1,17 +1,18 @@
-/** A custom system with roles, written for 0.3.0. It reads the `extra` of `fit` from `site.options`, and moves a point towards a goal. */
-import { defineRoleSystem, option } from 'tutti/systems'
+/** A custom system with roles, which moves a point towards the goal in its input. Its id is that of the stored run. */
+import { defineInput, defineRoleSystem, option } from 'tutti/systems'
 
 export default defineRoleSystem({
   id: 'with-extra',
   title: 'Moves a point towards a goal',
   module: import.meta.url,
   options: { rate: option.number({ default: 0.001, min: 0, doc: 'fraction of the distance per step' }) },
+  input: defineInput<{ readonly start: Float64Array; readonly goal: { readonly at: readonly number[] } }>(),
   metric: { name: 'distance', better: 'lower' },
   rows: 'none',
   roles: {
     *site(site) {
       const { rate } = site.options
-      const { start, goal } = site.options as unknown as { readonly start: Float64Array; readonly goal: { readonly at: readonly number[] } }
+      const { start, goal } = site.input
       const point = Float64Array.from(site.resumed?.['point']?.values ?? start)
       const state = () => ({ point: { shape: [point.length], values: point } })
       for (let step = site.firstStep; step < site.maxSteps; step++) {
