@@ -19,7 +19,7 @@ import { rowsSeen } from '../engine/rows/batch-sources.ts'
 import { numbersByRank } from '../engine/rows/row-plan.ts'
 import { sharesBatches } from '../run/prepare/check-combination.ts'
 import { prepareModelAndRows } from '../run/prepare/train-plan.ts'
-import { train } from '../run/train.ts'
+import { runTraining } from '../run/train.ts'
 import { type AnySystem, codeOf } from '../systems/define.ts'
 import { drawCoalitions, groupShapley } from './group-shapley.ts'
 import { describeWorkload, runWhole, trainSpec } from './workloads/run.ts'
@@ -133,7 +133,7 @@ export async function ownersOfRun(run: Repeatable): Promise<Owners> {
     const until = { steps: preflight.steps, ...(metric !== undefined && { metric }) }
     const onlyAtEnd = evaluateEvery !== undefined && (metric ?? earlyStopping) === undefined && { evaluateEvery: until.steps }
     const own = { data: rows, partition, until, globalBatchSize: Math.min(globalBatchSize, rows.rows) }
-    return requireScore(scoreOfRun(await train({ ...spec!, ...changes, ...onlyAtEnd, ...own }, { signal })))
+    return requireScore(scoreOfRun(await runTraining({ ...spec!, ...changes, ...onlyAtEnd, ...own }, { signal })))
   }
   function scoreOf(some: readonly Int32Array[]): Promise<number> {
     if (isShared) return learn(take(data, unionOf(some)), {}, { kind: 'shared' })

@@ -36,6 +36,8 @@ import { ownersOf } from './owners.ts'
 import { planRoles, type RolePlan } from './plan-roles.ts'
 import { keepPrepared } from './prepare/use-workers.ts'
 import { sumWeights } from '../data/rows/lazy-weights.ts'
+import { moveSignal } from '../base/abort.ts'
+import { warnIfInterrupted } from './warn-if-interrupted.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
 export interface RowOptions {
@@ -167,21 +169,24 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
   if (total === 0) throw new ConfigError('fit: sampleWeight — expected at least one weight above 0, got none')
 }
 
-/**
- * Runs a classical system. Estimators and the command line use this function, too. An aborted `signal` has the same effect as for `train`.
- * @throws the same errors as `train`
- */
-export async function fit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
+/** Runs a classical system. An aborted `signal` has the same effect as for `train`. @throws the same errors as `train` */
+export async function fit(given: FitSpec, last: RunOptions = {}): Promise<FitRun> {
+  const [spec, options] = moveSignal('fit', given, last)
+  return await warnIfInterrupted('fit', options, () => runFit(spec, options))
+}
+
+/** {@link fit} for callers that handle an interruption themselves, such as estimators. */
+export async function runFit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   using _warnings = warningScope()
   requireOptions('fit', given, fitOptions)
   const spec = await withAutoResume(given)
   const sites = ownersOf(spec.data)?.delegate
   if (sites) return await sites.fit(spec, options)
   using _kept = keepPrepared([spec.data], spec, options.signal)
-  return await onChosenWorkers(spec, fitSize, (chosen) => runFit(chosen, options))
+  return await onChosenWorkers(spec, fitSize, (chosen) => fitOnWorkers(chosen, options))
 }
 
-async function runFit(spec: FitSpec, options: RunOptions): Promise<FitRun> {
+async function fitOnWorkers(spec: FitSpec, options: RunOptions): Promise<FitRun> {
   using _ = keepRows(spec.data ? [spec.data] : [])
   await using _threads = threadsAhead(spec)
   const { record, results, plan } = await runJob<RolePlan>(spec, options, async (changes) => {

@@ -28,16 +28,51 @@ import { bestModel, lastModel, type TrainRun, trainRunOf } from './train-result.
 import { keepPrepared, shareOutPasses } from './prepare/use-workers.ts'
 import { trainingMemory, withBatchLimit } from './launch/training-limits.ts'
 import { StoredWeights } from './launch/stored-weights.ts'
+import { withListeners } from '../base/callbacks.ts'
+import { withAutoResume } from './options/auto-resume.ts'
+import { warnIfInterrupted } from './warn-if-interrupted.ts'
 
 export type { TrainRun }
 
-/** Trains a network: plans the job, runs it and collects the model. `train` in `public.ts` has the documentation for users. */
-export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
+/**
+ * Trains an agent by acting in an environment.
+ * @typeParam Action - `Float32Array` if the actions are continuous
+ * @throws as for models. After an evaluation, `error.best` is the best policy until then
+ * @example
+ * ```ts
+ * const run = await train({ environment: 'cart-pole', system: 'rl-ppo', workers: 4, until: { return: 475 } })
+ * const action = await run.policy.act([0, 0, 0.1, 0.5])
+ * ```
+ */
+export function train<Action = number>(spec: AgentSpec, options?: RunOptions): Promise<AgentRun<Action>>
+/**
+ * Trains a model with a system on a fabric. The calling script runs once: workers execute files of this package and receive graphs, Programs and numbers.
+ *
+ * If `signal` is aborted during the run, all workers stop at the same step. The promise then resolves with the model of that step, `summary.status` is
+ * `interrupted`, and a warning says so.
+ * @throws {ConfigError} for impossible options, before anything starts
+ * @throws {AbortError} if `signal` was aborted before the first step, because nothing was learned
+ * @throws {PeerLostError} {@link CollectiveTimeoutError} if a worker was lost. `error.record` is the record, and its summary names the checkpoint
+ * @throws {DivergedError} if the loss is no longer a finite number. With `keepBest`, `error.best` is the best model until then
+ * @example
+ * ```ts
+ * const run = await train({ model, data: await data.load('mnist'), optimizer: optim.sgd({ learningRate: 0.05 }), system: 'bsp', workers: 2, until: { epochs: 1 } })
+ * ```
+ */
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
-export async function train(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
+export function train(spec: TrainSpec | AgentSpec, options?: RunOptions): Promise<TrainRun | AgentRun> {
+  return warnIfInterrupted('train', options, () =>
+    withListeners(options, async (watched) => runTraining(await withAutoResume(spec as TrainSpec), watched)),
+  )
+}
+
+/** {@link train} for callers that handle an interruption themselves. It plans the job, runs it and collects the model. */
+export function runTraining(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
+export function runTraining(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
+export async function runTraining(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
   using _warnings = warningScope()
   const older = olderModel((given as Partial<TrainSpec> | undefined)?.model, given as TrainSpec)
-  if (older) return await train({ ...(given as TrainSpec), model: await older }, options)
+  if (older) return await runTraining({ ...(given as TrainSpec), model: await older }, options)
   const sites = ownersOf((given as Partial<TrainSpec> | undefined)?.data)?.delegate
   if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)

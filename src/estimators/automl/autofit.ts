@@ -23,6 +23,7 @@ import type { Ranker } from '../ranking/ranker.ts'
 import type { LinkPredictor } from '../links/link-predictor.ts'
 import { deviceOptions } from '../../nn/device-choice.ts'
 import { withEncoderDevice } from '../../data/preprocessing/embedding/encoder-device.ts'
+import { withListeners } from '../../base/callbacks.ts'
 
 export type { AutofitOptions }
 
@@ -117,10 +118,11 @@ export function autofit(table: Dataset, options: OneEstimatorOptions): Promise<O
  * @throws The reason of an aborted `signal`. With `out`, the search can then be resumed
  */
 export function autofit(table: Dataset, options?: AutofitOptions): Promise<AutofitResult>
-export async function autofit(
-  table: Dataset,
-  options: WorkflowOptions | ForecastOptions = {},
-): Promise<TaskResult<object> | ForecastResult> {
+export function autofit(table: Dataset, options: WorkflowOptions | ForecastOptions = {}): Promise<TaskResult<object> | ForecastResult> {
+  return withListeners(options, (watched) => fitOrResume(table, watched))
+}
+
+async function fitOrResume(table: Dataset, options: WorkflowOptions | ForecastOptions): Promise<TaskResult<object> | ForecastResult> {
   using _warnings = warningScope()
   if (!isDataset(table))
     throw new ConfigError(

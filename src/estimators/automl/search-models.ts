@@ -21,7 +21,7 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
 import { anySteps } from '../../engine/records/record.ts'
-import { fit, type FitRun } from '../../run/fit.ts'
+import { runFit, type FitRun } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Search } from '../charts/leaderboard.ts'
 import { type Encoding, encodeTable } from './encode-table.ts'
@@ -184,7 +184,7 @@ export async function searchModels(
   const input = { ...request, folds, columns, names: rowNamesOf(rows), refitRows: refitRowsOf(parts), ...(scoresFirst && { positive: 0 }) }
   const maxTrials = Math.min(limits.trials ?? plan.maxTrials ?? 0, plan.maxTrials ?? Number.POSITIVE_INFINITY)
   const systemOptions = { seconds: 60 * (limits.minutes ?? 0), trials: maxTrials, ...(!ensemble && { members: 1 }) }
-  const run = await fit(
+  const run = await runFit(
     {
       ...how,
       ...(isBroad(train) && { timeoutMs: how.timeoutMs ?? broadTimeoutMs }),

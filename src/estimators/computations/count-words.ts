@@ -4,7 +4,7 @@ import { DataError } from '../../base/errors.ts'
 import { wordCountsFrom } from '../../systems/shared/word-counts.ts'
 import { shown } from '../../base/option-checks.ts'
 import { anySteps } from '../../engine/records/record.ts'
-import { fit } from '../../run/fit.ts'
+import { runFit } from '../../run/fit.ts'
 import { workersOf } from '../../run/launch/spread.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 
@@ -21,7 +21,7 @@ export async function countWords(
   throwIfAborted(signalOf('countWords', how), 'countWords: the call')
   const bytes = typeof text === 'string' ? new TextEncoder().encode(text) : text
   if (!(bytes instanceof Uint8Array)) throw new DataError(`countWords: invalid text — expected a string or bytes, got ${shown(text)}`)
-  const run = await fit({ ...how, system: 'fab-mapreduce', data: fromText(bytes, 'text', workersOf(how)), maxSteps: anySteps }, how)
+  const run = await runFit({ ...how, system: 'fab-mapreduce', data: fromText(bytes, 'text', workersOf(how)), maxSteps: anySteps }, how)
   if (run.summary.status !== 'done') throwIfAborted(how.signal)
   return wordCountsFrom(run.state)
 }

@@ -9,7 +9,7 @@ import { AbortError, ConfigError, DataError, ShapeError } from '../../base/error
 import { blocksOf, type Matrix, type Rows, rowsAsDataset } from '../matrix.ts'
 import { requireOptions, shown } from '../../base/option-checks.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
-import { fit, type FitSpec } from '../../run/fit.ts'
+import { runFit, type FitSpec } from '../../run/fit.ts'
 import { run as runOptions, spreadOptions } from '../../run/options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import { findSystem } from '../../systems/index.ts'
@@ -52,7 +52,7 @@ export async function matmul(a: Rows, b: Rows, options: MatmulOptions = {}): Pro
   const systemOptions = { ...options.systemOptions, leftRows: m }
   // No system takes more steps than there are columns of `a`, or workers.
   const maxSteps = k + (givenWorkers(options) ?? (options.workers || hasOpenWorkers(options) ? m + n : 1))
-  const { state, ofRows: _, ...run } = await fit({ ...options, system, systemOptions, maxSteps, data: stacked(left, right) }, options)
+  const { state, ofRows: _, ...run } = await runFit({ ...options, system, systemOptions, maxSteps, data: stacked(left, right) }, options)
   if (state['product']) return { values: state['product'].values as Product['values'], rows: m, columns: n, run }
   const advice = run.summary.checkpoint === undefined ? 'set out to make the next run resumable' : 'resume continues it'
   throw new AbortError(`matmul: stopped after step ${run.summary.steps}, so the product is incomplete (${advice})`)

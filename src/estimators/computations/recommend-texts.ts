@@ -4,7 +4,7 @@ import type { Similarity } from '../../systems/neighbours/parts/term-index.ts'
 import { shown } from '../../base/option-checks.ts'
 import { CountVectorizer, type CountVectorizerOptions } from '../../data/preprocessing/count-vectorizer.ts'
 import { anySteps } from '../../engine/records/record.ts'
-import { fit } from '../../run/fit.ts'
+import { runFit } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import { upTo } from '../../base/up-to.ts'
 
@@ -44,7 +44,7 @@ export async function recommendTexts(
   if (queries !== undefined) requireTexts('queries', queries)
   const data = new CountVectorizer(terms).fitTransform([...items, ...(queries ?? [])])
   const systemOptions = { count, similarity, ...how.systemOptions, jobs: queries ? items.length : 0 }
-  const { state, summary } = await fit({ ...how, system: 'rec-cosine-mr', systemOptions, data, maxSteps: anySteps }, how)
+  const { state, summary } = await runFit({ ...how, system: 'rec-cosine-mr', systemOptions, data, maxSteps: anySteps }, how)
   if (summary.status !== 'done') throwIfAborted(how.signal)
   const { shape, values: recommended } = state['recommended']
   const [lists, length] = shape

@@ -9,7 +9,7 @@ import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../base/abort.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { type KnownOptions, kinds } from '../../base/option-checks.ts'
-import { fit, stateArray } from '../../run/fit.ts'
+import { runFit, stateArray } from '../../run/fit.ts'
 import type { WorkerOptions } from '../../run/options/spec.ts'
 import type { ExplainingId, Work } from '../../systems/explain/parts/explaining.ts'
 import { layoutOf, type RowLayout } from './aligned-rows.ts'
@@ -98,7 +98,7 @@ export async function workOnWorkers<Details>(run: WorkRun<Details>, steps: numbe
     else if (event.type === 'waiting') warn(event.message)
     return event.type === 'step' && onProgress?.({ done: event.step, total: steps })
   }
-  const record = await fit(
+  const record = await runFit(
     {
       // A step of a slow model can take minutes, and the other workers wait for it.
       timeoutMs: 3_600_000,

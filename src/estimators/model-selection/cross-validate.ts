@@ -18,6 +18,7 @@ import { type FoldRun, type FoldScore, scoreFolds } from './score-folds.ts'
 import { type AnyModel, type Scoring, scorersOf, warnOfFrequentPositive, warnOfUnweighted } from './scoring.ts'
 import { lastStep } from '../ensemble/members.ts'
 import { shareOutPasses } from '../../run/prepare/use-workers.ts'
+import { withListeners } from '../../base/callbacks.ts'
 
 /** Options of {@link crossValidate}, in addition to those of `fit`. `workers` is the total for all folds. */
 export interface CrossValidateOptions {
@@ -62,8 +63,12 @@ type How = CrossValidateOptions & Omit<FitOptions, 'out' | 'overwrite' | 'resume
 export function crossValidate(model: AnyModel, x: RawRows, how?: How): Promise<CrossValidation>
 export function crossValidate(model: AnyModel, x: RawRows, y: Target | undefined, how?: How): Promise<CrossValidation>
 export async function crossValidate(model: AnyModel, x: RawRows, second?: Target | How, third?: How): Promise<CrossValidation> {
+  const { y, how } = afterRows(second, third)
+  return await withListeners(how, (watched) => validate(model, x, y, watched))
+}
+
+async function validate(model: AnyModel, x: RawRows, y: Target | undefined, given: How): Promise<CrossValidation> {
   using _warnings = warningScope()
-  const { y, how: given } = afterRows(second, third)
   const { cv, scoring, returnTrainScore = false, onFold, ...how } = given
   using _passes = shareOutPasses(x, how)
   const scorers = scorersOf(model, scoring)

@@ -13,7 +13,7 @@ import { type Strategy, strategies } from '../../systems/few-labels/parts/uncert
 import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { inputOf } from '../preparation-for.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
-import { fit } from '../../run/fit.ts'
+import { runFit } from '../../run/fit.ts'
 import { fitOptions } from '../../run/options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import { rowNamesOf } from './site-rows.ts'
@@ -75,7 +75,7 @@ export async function rowsToLabel(model: Member, x: RawRows, options: RowsToLabe
   if (classesFound(labels).length < 2) return (await typicalRows(data, labels, count, how.seed ?? 1, how.signal)).map((row) => ({ row }))
   const [rest, prepared] = preparedOnAll(model, changeDataset(data, { test: undefined, assumed: undefined }))
   const task = { model: recipeOf(rest), names: rowNamesOf(prepared) }
-  const { state } = await fit(
+  const { state } = await runFit(
     { ...how, system: 'al-pool', systemOptions: { strategy, count }, input: task, data: prepared, maxSteps: 1 },
     how,
   )

@@ -3,7 +3,7 @@ import { memoryOf } from '../../run/launch/spread.ts'
 import { denseBytes, requireLoadable } from '../../data/disk/lazy-tensor.ts'
 import { availableCores, requireMemory } from '../../base/memory/machine.ts'
 import { Estimator, type FitOptions, type Given, type Plan } from '../estimator.ts'
-import { fit, type FitRun } from '../../run/fit.ts'
+import { runFit, type FitRun } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -199,7 +199,10 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     // Only this run uses these rows, so a random id replaces the hash of all bytes.
     const data = makeDataset({ name: 'neighbours', features, normalize: { scale: 1, shift: 0 } } as never, globalThis.crypto.randomUUID())
     const systemOptions = { neighbours: k, questions, power }
-    const run = await fit({ workers: isLarge ? availableCores() : 1, ...how, system: 'knn-search', systemOptions, data, maxSteps: 1 }, how)
+    const run = await runFit(
+      { workers: isLarge ? availableCores() : 1, ...how, system: 'knn-search', systemOptions, data, maxSteps: 1 },
+      how,
+    )
     throwIfAborted(how.signal)
     return { places: run.state['neighbours'].values as Int32Array, distances: run.state['distances'].values as Float64Array }
   }

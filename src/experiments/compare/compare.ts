@@ -14,6 +14,7 @@ import type { WrittenReport } from './report/write-report.ts'
 import { runComparison } from './run-comparison.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import type { Skipped } from './verdict/missing.ts'
+import { withListeners } from '../../base/callbacks.ts'
 
 export type { CompareCase, CompareSpec }
 
@@ -70,7 +71,8 @@ export async function compare(spec: CompareSpec, options: CompareListeners = {})
   requireOptions('compare', options, { signal: kinds.signal, onProgress: true })
   if (spec.resume && spec.out === undefined) throw new ConfigError('compare: there is nothing to resume — expected the option out, too')
   if (spec.retryFailed && !spec.resume) throw new ConfigError('compare: retryFailed applies to a resumed comparison — expected resume, too')
-  return runComparison(spec, options, { deadline: performance.now() + 60_000 * (spec.minutes ?? Number.POSITIVE_INFINITY) })
+  const deadline = performance.now() + 60_000 * (spec.minutes ?? Number.POSITIVE_INFINITY)
+  return await withListeners(options, (watched) => runComparison(spec, watched, { deadline }))
 }
 
 /** The runs that had finished when {@link compare} threw. Undefined if there were none. */

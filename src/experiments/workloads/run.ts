@@ -16,10 +16,10 @@ import { findSystem } from '../../systems/index.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { warningScope } from '../../base/warn.ts'
-import { fit, type FitSpec, planFit, stateArray, withoutRowResults } from '../../run/fit.ts'
+import { runFit, type FitSpec, planFit, stateArray, withoutRowResults } from '../../run/fit.ts'
 import { type Described, runConfig } from '../../run/launch/run-config.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
-import { describeTraining, train, type TrainRun } from '../../run/train.ts'
+import { describeTraining, runTraining, type TrainRun } from '../../run/train.ts'
 import { recipeOf } from '../../run/prepare/train-plan.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { type AgentSpec, planAgent, trainAgent } from '../../run/agents/train-agent.ts'
@@ -138,7 +138,7 @@ export async function runWhole(
   const dataset = data ?? (await loadFor(workload, options, run))
   const named = { ...run, workload: workload.id }
   if (workload.kind === 'deep') {
-    const { model, ...record } = await train(trainSpec(workload, options, dataset), named)
+    const { model, ...record } = await runTraining(trainSpec(workload, options, dataset), named)
     const shapes = new Map(model.model.parameters.map(({ name, shape }) => [name, shape]))
     const learned = Object.entries(model.values).map(([name, values]) => [name, { shape: shapes.get(name) ?? [values.length], values }])
     return { ...record, learned: Object.fromEntries(learned) as WholeRun['learned'], ofRows: {} }
@@ -147,7 +147,7 @@ export async function runWhole(
     const { policy: _, best, ...record } = await trainAgent(await agentSpec(workload, options), named)
     return { ...record, ofRows: {}, ...(best && { best: { model: best.policy.model, step: best.step, metric: best.metric } }) }
   }
-  const { state, ofRows, ...record } = await fit(fitSpec(workload, options, dataset), named)
+  const { state, ofRows, ...record } = await runFit(fitSpec(workload, options, dataset), named)
   const whole = { learned: state, ofRows }
   const isGenerated = workload.data === 'linear' && Object.hasOwn(workloads, workload.id)
   if (!isGenerated || state['coef']?.values.length !== widthOf(dataset)) return { ...record, ...whole }

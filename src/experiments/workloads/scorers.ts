@@ -11,7 +11,7 @@ import { rootMeanSquaredError } from '../../data/metrics/regression.ts'
 import { workbench } from '../../data/metrics/workbench.ts'
 import { widthOf } from '../../data/sparse.ts'
 import type { State } from '../../engine/roles/role.ts'
-import { fit } from '../../run/fit.ts'
+import { runFit } from '../../run/fit.ts'
 import { blockRows, factorMixture, isDiagonal, layOutMixture } from '../../systems/clustering/parts/mixture.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { trialOfBest } from '../../systems/search/cv.ts'
@@ -96,7 +96,7 @@ async function accuracyOfBest({ state, data }: Learned, test: Dataset): Promise<
     target: Int32Array.from([...data.target!.values, ...test.target!.values]),
     classes: data.classes!,
   })
-  return (await fit({ ...trial, data: both })).summary.finalMetric
+  return (await runFit({ ...trial, data: both })).summary.finalMetric
 }
 
 /** The mean squared distance of the rows from the nearest of the points `[k, d]`. */

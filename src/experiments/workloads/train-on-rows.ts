@@ -5,7 +5,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
-import { train, type TrainRun } from '../../run/train.ts'
+import { runTraining, type TrainRun } from '../../run/train.ts'
 import { type FineTuning, fineTuningWorkload } from './fine-tuning.ts'
 import { defaultModelFor, imageModel, isModelName, ownDefaults, plainModel, workloadName } from './own-defaults.ts'
 import { trainSpec } from './run.ts'
@@ -71,6 +71,6 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
     return tableWorkload(rows, { id, model, seed, system, loss: others.train?.loss })
   }
   const { workload, data } = workloadOf()
-  const trained = await train(trainSpec(workload, others, data), { ...run, workload: id })
+  const trained = await runTraining(trainSpec(workload, others, data), { ...run, workload: id })
   return isTrained || isTranslator ? [trained] : [trained, data]
 }

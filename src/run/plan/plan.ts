@@ -17,6 +17,7 @@ import { isOnHosts, placementsOf } from './placements.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
 import { rankWays } from './rank-ways.ts'
 import type { AnySystem } from '../../systems/define.ts'
+import { withListeners } from '../../base/callbacks.ts'
 
 export { learnsAsOne, planned } from './candidates.ts'
 
@@ -80,7 +81,11 @@ export type PlanOptions = Pick<RunOptions, 'signal'> & Pick<MeasureOptions, 'onP
  * console.log(ways[0]?.system, ways[0]?.speedup)
  * ```
  */
-export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<Plan> {
+export function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<Plan> {
+  return withListeners(options, (watched) => planAnywhere(spec, watched))
+}
+
+async function planAnywhere(spec: PlanSpec, options: PlanOptions): Promise<Plan> {
   using _warnings = warningScope()
   throwIfAborted(signalOf('plan', options))
   if (spec.device === 'gpu') throw new ConfigError('plan: only the CPU can be measured — expected the device cpu, got gpu (leave it out)')

@@ -9,7 +9,7 @@ import { tableWorkload } from '../../experiments/workloads/table-workload.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Model } from '../../nn/model.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
-import { train } from '../../run/train.ts'
+import { runTraining } from '../../run/train.ts'
 import { networkAt } from './own-model.ts'
 import type { Task } from './task.ts'
 
@@ -50,7 +50,7 @@ async function withNetwork(
 ): Promise<ArrayLike<number>> {
   const { workload } = tableWorkload(changeDataset(rows, { test }), { id: model.name, model, system: undefined })
   const { prepare: _, ...recipe } = workload.recipe
-  const run = await train({ ...recipe, ...limits, model, data: rows, until: { epochs: workload.epochs } }, { signal })
+  const run = await runTraining({ ...recipe, ...limits, model, data: rows, until: { epochs: workload.epochs } }, { signal })
   await using trained = run.model
   signal.throwIfAborted()
   const { predicted } = await networkAt(trained, (same) => same, { intraOpThreads: limits.intraOpThreads }).predict(test)

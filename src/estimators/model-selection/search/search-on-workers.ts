@@ -8,7 +8,7 @@ import { Pipeline } from '../../pipeline.ts'
 import { recipeOf } from '../../recipe.ts'
 import { fromPlain, toPlain } from '../../registry.ts'
 import type { Candidate, Space } from '../../../systems/search/parts/space.ts'
-import { fit } from '../../../run/fit.ts'
+import { runFit } from '../../../run/fit.ts'
 import { workersFor, workersOf } from '../../../run/launch/spread.ts'
 import { type SearchSetup, searchHistory } from '../../../systems/search/parts/define-search.ts'
 import type { Fold } from '../folds.ts'
@@ -55,7 +55,7 @@ export async function searchOnWorkers({ system, systemOptions, seed, ...job }: S
   const data = job.model instanceof Pipeline ? changeDataset(job.data, { assumed: undefined }) : job.data
   const spec = { ...how, system, systemOptions, data, seed, ...workersFor(how, workersOf(how)), maxSteps: 1e7, input: { ...setup } }
   using _encoders = needEncoders(recipeEncoders([setup.model, setup.space]))
-  const run = await fit(spec, how)
+  const run = await runFit(spec, how)
   if (run.summary.status !== 'done') throwIfAborted(how.signal)
   return { run, history: searchHistory(run.state).map((each) => ({ ...each, options: fromPlain(each.options) as Candidate })) }
 }

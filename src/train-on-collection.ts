@@ -13,7 +13,7 @@ import { type CollectionOptions, patterns } from './experiments/workloads/train-
 import { TrainedModel } from './nn/inference/trained-model.ts'
 import { Model } from './nn/model.ts'
 import type { RunOptions } from './run/options/spec.ts'
-import { train, type TrainRun } from './run/train.ts'
+import { runTraining, type TrainRun } from './run/train.ts'
 
 const network = {
   expected: 'a model or a trained model',
@@ -38,7 +38,7 @@ export async function trainOnCollection(all: Collection, options: CollectionOpti
   const collection = holdOutFiles(all, options)
   const context = { given, signal: run.signal, note: (text: string) => note(shownText(text)) }
   using decoded = await mediaWorkload(collection, id, { ...options, ...context })
-  const trained = await train(trainSpec(decoded.workload, others, decoded.data), { ...run, workload: id })
+  const trained = await runTraining(trainSpec(decoded.workload, others, decoded.data), { ...run, workload: id })
   if (!collection.test || trained.summary.status !== 'done') return trained
   const scored = await scoreRunOnFiles(trained.model, collection, decoded.data.rows, others, run)
   return rewritten({ ...trained, summary: { ...trained.summary, ...scored } }, options.out)

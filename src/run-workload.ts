@@ -1,0 +1,57 @@
+/** The exported `runWorkload`. It is here, because it joins the workloads of `experiments/` with the checks and scores of `estimators/`. */
+import { moveSignal, type Stoppable } from './base/abort.ts'
+import { shownText } from './base/text/fault-text.ts'
+import { type Dataset, isDataset } from './data/dataset.ts'
+import type { RunRecord } from './engine/records/record.ts'
+import type { RunOptions } from './run/options/spec.ts'
+import type { TrainRun } from './run/train.ts'
+import { runWorkload as startWorkload } from './experiments/workloads/run.ts'
+import type { CollectionOptions, RowsOptions } from './experiments/workloads/train-on-rows.ts'
+import type { AnyWorkload, WorkloadOptions } from './experiments/workloads/workload.ts'
+import { withAutoResume } from './run/options/auto-resume.ts'
+import { type Collection, isCollection } from './data/media/collection.ts'
+import { warnIfInterrupted } from './run/warn-if-interrupted.ts'
+
+/**
+ * Trains a network on your own dataset, as `tutti run --data` does. It holds out test rows, and chooses the preprocessing and the
+ * hyperparameters. A trained `model` gets a new head, and is fine-tuned. @throws as `train`
+ * @example
+ * ```ts
+ * const run = await runWorkload(await data.readCsv('people.csv', { target: 'income' }), { workers: 2 })
+ * ```
+ */
+export function runWorkload(rows: Dataset, options?: RowsOptions & Stoppable, run?: RunOptions): Promise<TrainRun>
+/** Trains a network on the files of `data.readCollection`, and scores it on held-out ones, as `tutti run --data` does. @throws as `train` */
+export function runWorkload(files: Collection, options?: CollectionOptions & Stoppable, run?: RunOptions): Promise<TrainRun>
+/**
+ * Runs a workload with a system on a fabric. `options` override the workload's hyperparameters. Pass `data` if the dataset is already
+ * loaded. @throws as `train`
+ */
+export function runWorkload(
+  id: string | AnyWorkload,
+  options?: WorkloadOptions & Stoppable,
+  run?: RunOptions,
+  data?: Dataset,
+): ReturnType<typeof startWorkload>
+export async function runWorkload(
+  what: string | AnyWorkload | Dataset | Collection,
+  given?: RowsOptions,
+  last: RunOptions = {},
+  data?: Dataset,
+): Promise<RunRecord> {
+  const [asked, run] = moveSignal('runWorkload', given, last)
+  return await warnIfInterrupted('runWorkload', run, async () => {
+    const options = await withAutoResume(asked)
+    if (isCollection(what)) return (await import('./train-on-collection.ts')).trainOnCollection(what, options as CollectionOptions, run)
+    if (!isDataset(what)) return startWorkload(what, options, run, data)
+    // These modules are imported late, so that importing the package stays fast.
+    const { trainOnRows } = await import('./experiments/workloads/train-on-rows.ts')
+    const { describeNetworkRows } = await import('./estimators/workflow/describe-rows.ts')
+    const { fileNameWarnings } = await import('./estimators/trust/file-names.ts')
+    for (const { message } of fileNameWarnings(what)) process.emitWarning(shownText(message), 'TuttiWarning')
+    const [trained, rows] = await trainOnRows(what, options, run)
+    if (rows && options?.out !== undefined)
+      describeNetworkRows(options.out, rows, trained, (text) => process.emitWarning(text, 'TuttiWarning'))
+    return trained
+  })
+}
