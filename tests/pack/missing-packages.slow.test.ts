@@ -67,6 +67,7 @@ describe.each([
     expect(await doctor()).toMatchObject({
       koffi: { status: 'problem', mend: 'npm install --include=optional koffi' },
       esbuild: { status: 'missing', mend: 'npm install --include=optional esbuild' },
+      'lz4-napi': { status: 'missing', mend: 'npm install --include=optional lz4-napi' },
       sharp: { status: 'missing', mend: 'npm install --include=optional sharp' },
     })
   })

@@ -8,6 +8,7 @@ export const optionalPackages = {
   koffi: 'training and prediction',
   esbuild: 'TypeScript scripts and modules',
   sharp: 'image files',
+  'lz4-napi': 'Feather and Parquet files with LZ4',
   amqplib: 'message queues',
 } as const
 
@@ -31,6 +32,18 @@ export async function loadSharp(): Promise<typeof import('sharp').default> {
     return (await import('sharp')).default
   } catch (cause) {
     throw missingPackage('sharp', cause)
+  }
+}
+
+let lz4: typeof import('lz4-napi') | undefined
+
+/** It uses `require`, because the readers of pages cannot wait. @throws {BackendError} BACKEND with the command that installs lz4-napi */
+export function loadLz4(): typeof import('lz4-napi') {
+  try {
+    lz4 ??= createRequire(import.meta.url)('lz4-napi') as typeof import('lz4-napi')
+    return lz4
+  } catch (cause) {
+    throw missingPackage('lz4-napi', cause)
   }
 }
 

@@ -1,5 +1,4 @@
-import { constants, gunzipSync, inflateRawSync } from 'node:zlib'
-import { firstPackedBytes, type Packing, packingOf } from './packing.ts'
+import { decompressorOf, firstPackedBytes, type Packing, packingOf, piped } from './packing.ts'
 import { openRawFile } from './raw-file.ts'
 
 /** The beginning of a file, unpacked. */
@@ -23,27 +22,18 @@ export async function contentSample(path: string): Promise<ContentSample> {
 
 async function unpackSome(packed: Uint8Array, kind: Packing['kind']): Promise<readonly [head: Uint8Array, usedBytes: number]> {
   if (kind === 'stored') return [packed, packed.length]
-  if (kind === 'zstd') return await unzstdSome(packed)
-  for (let bytes = firstPackedBytes; ; bytes *= 4) {
-    const some = packed.subarray(0, bytes)
-    const head = (kind === 'gzip' ? gunzipSync : inflateRawSync)(some, { finishFlush: constants.Z_SYNC_FLUSH })
-    if (head.length >= sampleBytes || bytes >= packed.length) return [head, some.length]
-  }
-}
-
-async function unzstdSome(packed: Uint8Array): Promise<readonly [head: Uint8Array, usedBytes: number]> {
-  const { Decompress } = await import('fzstd')
+  const decompressor = decompressorOf(kind, true)
   const pieces: Uint8Array[] = []
-  let [length, pushed, used] = [0, 0, 0]
-  const decoder = new Decompress((piece) => {
+  let length = 0
+  for await (const piece of piped(smallPieces(packed), decompressor)) {
     pieces.push(piece)
     length += piece.length
-    used = pushed
-  })
-  while (pushed < packed.length && length < sampleBytes) {
-    const piece = packed.subarray(pushed, pushed + 1024)
-    pushed += piece.length
-    decoder.push(piece)
+    if (length >= sampleBytes) break
   }
-  return [Buffer.concat(pieces), used]
+  return [Buffer.concat(pieces), decompressor.bytesWritten]
+}
+
+/** Small pieces keep zstd from reading a whole block ahead, which would spoil the estimate. */
+function* smallPieces(packed: Uint8Array): Generator<Uint8Array> {
+  for (let at = 0; at < packed.length; at += firstPackedBytes) yield packed.subarray(at, at + firstPackedBytes)
 }

@@ -1,5 +1,5 @@
 import { Readable, type Transform } from 'node:stream'
-import { createGunzip, createInflateRaw } from 'node:zlib'
+import { constants, createGunzip, createInflateRaw, createZstdDecompress, type Zlib } from 'node:zlib'
 import { faultAt } from './file-fault.ts'
 import type { RawFile } from './raw-file.ts'
 import { onlyMember } from './zip-entries.ts'
@@ -36,47 +36,36 @@ export async function* unpacked(
 ): AsyncGenerator<Uint8Array> {
   if (kind === 'stored') return yield* raw
   try {
-    yield* kind === 'zstd' ? unzstd(raw) : inflated(raw, (kind === 'gzip' ? createGunzip : createInflateRaw)({ chunkSize: chunkBytes }))
+    yield* piped(raw, decompressorOf(kind))
   } catch (error) {
-    const { code, message } = error as Error & { readonly code?: unknown }
-    const isOfZstd = kind === 'zstd' && (typeof code === 'number' || error instanceof RangeError || error instanceof TypeError)
-    if (!isOfZstd && !String(code).startsWith('Z_')) throw error
-    const isCut = code === 'Z_BUF_ERROR' || message === 'unexpected EOF'
-    const [what, got] = isCut ? ['ends too early', 'the end of the file'] : ['is damaged', message]
+    const { code, message } = error as NodeJS.ErrnoException
+    if (!/^(Z_|ZSTD_|ERR_TRAILING_JUNK)/.test(String(code))) throw error
+    const [what, got] = code === 'Z_BUF_ERROR' ? ['ends too early', 'the end of the file'] : ['is damaged', message]
     const place = { area: kind, path, byte: doneBytes() }
     throw faultAt(place, `the ${kind} file ${what}`, 'more compressed data', got, 'fetch the file again', error)
   }
 }
 
-async function* inflated(raw: AsyncIterable<Uint8Array>, inflate: Transform): AsyncGenerator<Uint8Array> {
-  const source = Readable.from(raw, { objectMode: false, highWaterMark: firstPackedBytes })
-  // This avoids `pipeline`, which would report an unhandled premature close if the consumer stops early.
-  source.on('error', (error) => inflate.destroy(error))
-  source.pipe(inflate)
-  try {
-    for await (const piece of inflate as AsyncIterable<Buffer>) yield new Uint8Array(piece.buffer, piece.byteOffset, piece.length)
-  } finally {
-    source.destroy()
-    inflate.destroy()
-  }
+/** `zstd --long` may write windows of up to 1 GiB, but the decompressor accepts only 128 MiB by default. */
+const zstdOptions = { params: { [constants.ZSTD_d_windowLogMax]: 30 }, rejectGarbageAfterEnd: true }
+
+/** @param mayBeCut - Whether the input may end in the middle */
+export function decompressorOf(kind: Exclude<Packing['kind'], 'stored'>, mayBeCut = false): Transform & Zlib {
+  const flush = kind === 'zstd' ? constants.ZSTD_e_flush : constants.Z_SYNC_FLUSH
+  const options = { chunkSize: chunkBytes, ...(mayBeCut && { finishFlush: flush }) }
+  if (kind === 'zstd') return createZstdDecompress({ ...options, ...zstdOptions })
+  return kind === 'gzip' ? createGunzip(options) : createInflateRaw(options)
 }
 
-async function* unzstd(raw: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const { Decompress } = await import('fzstd')
-  let pieces: Uint8Array[] = []
-  const decoder = new Decompress((piece) => pieces.push(piece))
-  const take = (): Uint8Array[] => {
-    const taken = pieces.filter(({ length }) => length > 0)
-    pieces = []
-    return taken
+/** Yields the output of a decompressor. This avoids `pipeline`, which would report a premature close if the consumer stops early. */
+export async function* piped(raw: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, decompressor: Transform): AsyncGenerator<Uint8Array> {
+  const source = Readable.from(raw, { objectMode: false, highWaterMark: firstPackedBytes })
+  source.on('error', (error) => decompressor.destroy(error))
+  source.pipe(decompressor)
+  try {
+    for await (const piece of decompressor as AsyncIterable<Buffer>) yield new Uint8Array(piece.buffer, piece.byteOffset, piece.length)
+  } finally {
+    source.destroy()
+    decompressor.destroy()
   }
-  for await (const bytes of raw) {
-    // The decoder unpacks all that it gets at once, and zstd can expand 30,000 times.
-    for (let at = 0; at < bytes.length; at += firstPackedBytes) {
-      decoder.push(bytes.subarray(at, at + firstPackedBytes))
-      yield* take()
-    }
-  }
-  decoder.push(new Uint8Array(0), true)
-  yield* take()
 }

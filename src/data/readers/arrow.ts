@@ -6,7 +6,7 @@ import { requireRowMemory } from '../../base/memory/machine.ts'
 import { TuttiError, messageOf } from '../../base/errors.ts'
 import { readAll } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
-import { decompressLz4Frame } from '../files/lz4-frame.ts'
+import { unpackLz4Frame, unpackZstd } from '../files/page-codecs.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { indexNames, indexNote } from './pandas-index.ts'
@@ -37,13 +37,12 @@ function isStream(head: Uint8Array): boolean {
 export async function openArrow(path: string, options: TableOptions, context: ReadContext): Promise<ColumnFile & { table: Table }> {
   const content = await readAll(path, { copies: 3, mend: 'save the table as Parquet, or as a folder of smaller files' }, context)
   const { CompressionType, setCompressionCodec, tableFromIPC } = await import('@uwdata/flechette')
-  const { decompress } = await import('fzstd')
   const { arrowColumn, dayUnit, extraction, isText } = await import('./arrow-columns.ts')
   const encode = (): never => {
     throw new Error('writing is not supported')
   }
-  setCompressionCodec(CompressionType.LZ4_FRAME, { decode: decompressLz4Frame, encode })
-  setCompressionCodec(CompressionType.ZSTD, { decode: (packed: Uint8Array) => decompress(packed).slice(), encode })
+  setCompressionCodec(CompressionType.LZ4_FRAME, { decode: unpackLz4Frame, encode })
+  setCompressionCodec(CompressionType.ZSTD, { decode: (packed, length) => unpackZstd(packed, new Uint8Array(length)), encode })
   try {
     const table = tableFromIPC(dictionariesFirst(checkedArrow(content)), extraction)
     const index = indexNames(table.schema.metadata?.get('pandas'), options)

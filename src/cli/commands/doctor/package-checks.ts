@@ -3,6 +3,7 @@ import {
   installCommand,
   loadAmqplib,
   loadEsbuild,
+  loadLz4,
   loadSharp,
   type OptionalPackage,
   optionalPackages,
@@ -19,6 +20,7 @@ export async function packageChecks(): Promise<Check[]> {
   return [
     await packageCheck('esbuild', 'missing', async () => (await loadEsbuild()).version),
     await packageCheck('sharp', 'missing', async () => (await loadSharp()).versions.sharp),
+    await packageCheck('lz4-napi', 'missing', () => loadLz4() && 'installed'),
     await packageCheck('amqplib', 'missing', () => loadAmqplib().then(() => 'installed')),
   ]
 }
