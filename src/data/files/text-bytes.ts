@@ -2,7 +2,6 @@ import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { fileFault } from './file-fault.ts'
 import { requireText } from './file-kinds.ts'
-import { windows1252 } from './windows-1252.ts'
 
 /**
  * Yields the content of a text file without its byte-order mark. UTF-16 and any given encoding are converted to UTF-8. Other bytes pass
@@ -16,7 +15,7 @@ export async function* textBytes(
   area: string,
   encoding?: string,
 ): AsyncGenerator<Uint8Array> {
-  let decoder: Pick<TextDecoder, 'decode'> | undefined
+  let decoder: TextDecoder | undefined
   let isFirst = true
   for await (const piece of pieces) {
     let bytes = piece
@@ -58,10 +57,9 @@ export function markedEncoding(head: Uint8Array): string | undefined {
   return undefined
 }
 
-function decoderOf(encoding: string): Pick<TextDecoder, 'decode'> {
+function decoderOf(encoding: string): TextDecoder {
   try {
-    const decoder = new TextDecoder(encoding)
-    return decoder.encoding === 'windows-1252' ? windows1252 : decoder
+    return new TextDecoder(encoding)
   } catch {
     const expected = 'utf-8, windows-1252, windows-1250, shift_jis or another name of the Encoding Standard'
     throw new ConfigError(faultText(`data: unknown encoding '${encoding}'`, expected, `'${encoding}'`, 'correct the option encoding'))
@@ -69,6 +67,7 @@ function decoderOf(encoding: string): Pick<TextDecoder, 'decode'> {
 }
 
 const strict = new TextDecoder('utf-8', { fatal: true })
+export const windows1252 = new TextDecoder('windows-1252')
 
 /** Decodes bytes that are UTF-8 without control characters, because many programs store text as bytes. Other values are unchanged. */
 export function textOfBytes(value: unknown): unknown {
@@ -83,7 +82,10 @@ export function textOfBytes(value: unknown): unknown {
 /** Signs that a text is not Windows-1252: unassigned codes, or runs of non-ASCII letters that its languages do not have. */
 const foreign = /[\u0080-\u009F]|[À-ÿ]{3}|[^\0-\x7F]{4}/
 
-/** Decodes bytes as UTF-8, or as Windows-1252 if they are not valid UTF-8. All texts of a file must have the same encoding. */
+/**
+ * Decodes bytes as UTF-8, or as Windows-1252 if they are not valid UTF-8. All texts of a file must have the same encoding.
+ * The library chardet is made for prose: it takes a table of Russian names in Windows-1251 for Chinese, where this class asks the user.
+ */
 export class Letters {
   readonly path: string
   readonly #isKnown: boolean

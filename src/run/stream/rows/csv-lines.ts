@@ -1,6 +1,5 @@
 import { listed } from '../../../base/text/fault-text.ts'
-import { Letters } from '../../../data/files/text-bytes.ts'
-import { windows1252 } from '../../../data/files/windows-1252.ts'
+import { Letters, windows1252 } from '../../../data/files/text-bytes.ts'
 import { Texts } from '../../../data/readers/csv-cells.ts'
 import { DataError } from '../../../base/errors.ts'
 import { CellParser, cellKinds } from '../../../base/kernels/cells.ts'
