@@ -1,6 +1,5 @@
 import type { DateOrder } from '../dates/date-text.ts'
 import { daysIn, type TimeUnit } from '../dates/day-count.ts'
-import { ofHalf } from '../../base/memory/half-float.ts'
 
 /** An element type of a NumPy array. */
 export interface NumpyElement {
@@ -33,7 +32,7 @@ const numbers: Readonly<Record<string, Read>> = {
     view.getUint32(at + (isLittle ? 4 : 0), isLittle) * 2 ** 32 + view.getUint32(at + (isLittle ? 0 : 4), isLittle),
   i8: (view, at, isLittle) =>
     view.getInt32(at + (isLittle ? 4 : 0), isLittle) * 2 ** 32 + view.getUint32(at + (isLittle ? 0 : 4), isLittle),
-  f2: (view, at, isLittle) => ofHalf(view.getUint16(at, isLittle)),
+  f2: (view, at, isLittle) => view.getFloat16(at, isLittle),
   f4: (view, at, isLittle) => view.getFloat32(at, isLittle),
   f8: (view, at, isLittle) => view.getFloat64(at, isLittle),
 }

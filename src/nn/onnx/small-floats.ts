@@ -35,14 +35,9 @@ const tables: Float32Array[] = []
 
 /** The value of every bit pattern of float16, which has 10 fraction bits, or of bfloat16, which has 7. */
 export function sixteenBitValues(fractionBits: 7 | 10): Float32Array {
-  tables[fractionBits] ??= new Float32Array(2 ** 16).map((_, bits) => floatValue(bits, fractionBits))
+  tables[fractionBits] ??=
+    fractionBits === 10
+      ? new Float32Array(new Float16Array(new Uint16Array(2 ** 16).map((_, bits) => bits).buffer))
+      : new Float32Array(new Uint32Array(2 ** 16).map((_, bits) => bits << 16).buffer)
   return tables[fractionBits]
-}
-
-function floatValue(bits: number, fractionBits: number): number {
-  const highest = 2 ** (15 - fractionBits) - 1
-  const [exponent, fraction] = [(bits >> fractionBits) & highest, (bits % 2 ** fractionBits) / 2 ** fractionBits]
-  const sign = bits >> 15 ? -1 : 1
-  if (exponent === highest) return fraction === 0 ? sign * Number.POSITIVE_INFINITY : Number.NaN
-  return sign * (exponent === 0 ? 2 * fraction : 1 + fraction) * 2 ** (exponent - (highest - 1) / 2)
 }

@@ -9,7 +9,6 @@ import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
 import type { Routes } from './http-server.ts'
 import { isObject, parseBody, requireFewRows } from './request-rows.ts'
 import type { RequestForm } from './request-form.ts'
-import { ofHalf, shortestOfHalf } from '../../../base/memory/half-float.ts'
 
 /** Answers the rows of one request. */
 export type AnswerRows = (
@@ -91,7 +90,7 @@ function rowsOf(inputs: readonly unknown[], binary: Buffer, form: RequestForm): 
 const mostValues = 2 ** 22
 
 const arrayTypes = {
-  FP16: Uint16Array,
+  FP16: Float16Array,
   ...{ FP32: Float32Array, FP64: Float64Array, INT8: Int8Array, INT16: Int16Array, INT32: Int32Array, INT64: BigInt64Array },
   ...{ BOOL: Uint8Array, UINT8: Uint8Array, UINT16: Uint16Array, UINT32: Uint32Array, UINT64: BigUint64Array },
 }
@@ -111,8 +110,14 @@ function decode(bytes: Buffer, datatype: string, keepsBytes: boolean, areCategor
   const Type = arrayTypes[datatype as keyof typeof arrayTypes]
   if (bytes.length > mostValues * Type.BYTES_PER_ELEMENT) throw fault('an input is too large', `at most ${mostValues} values`, 'more')
   const values = new Type(Uint8Array.from(bytes).buffer, 0, Math.floor(bytes.length / Type.BYTES_PER_ELEMENT))
-  if (datatype === 'FP16') return Array.from(values as Uint16Array, areCategories ? shortestOfHalf : ofHalf)
+  if (values instanceof Float16Array) return areCategories ? Array.from(values, shortestOfHalf) : [...values]
   return Array.from(values as Iterable<number | bigint>, (value) => (datatype === 'BOOL' ? value !== 0 : numberOf(value)))
+}
+
+/** The shortest number that rounds to this float16, so that 0.09998 finds the category `0.1`. */
+function shortestOfHalf(value: number): number {
+  if (Number.isInteger(value)) return value
+  return [1, 2, 3, 4].map((digits) => Number(value.toPrecision(digits))).find((short) => Math.f16round(short) === value) ?? value
 }
 
 /** A long integer is an id, which must keep its digits. */
