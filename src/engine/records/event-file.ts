@@ -1,6 +1,9 @@
 /** Writes the metrics of a run as an event file of TensorBoard: protobuf messages in the frames of TFRecord. */
 import { appendFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import zlib from 'node:zlib'
+import type { BinaryWriter } from '@bufbuild/protobuf/wire'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import type { MetricRow, RunConfig, RunSummary } from './record.ts'
 
@@ -17,11 +20,27 @@ export function emptyEventFiles(dir: string, names: readonly string[]): void {
   for (const name of allFilesIn(dir).sort().slice(0, -mostEmptyFiles)) rmSync(join(dir, name), { force: true })
 }
 
+const wireTypes = { varint: 0, double: 1, bytes: 2, float: 5 } as const
+
+/** The number and the wire type of each field, from TensorBoard's event.proto and summary.proto. */
+const fields = {
+  wallTime: [1, wireTypes.double],
+  step: [2, wireTypes.varint],
+  fileVersion: [3, wireTypes.bytes],
+  summary: [5, wireTypes.bytes],
+  sessionLog: [7, wireTypes.bytes],
+  status: [1, wireTypes.varint],
+  value: [1, wireTypes.bytes],
+  name: [1, wireTypes.bytes],
+  scalar: [2, wireTypes.float],
+} as const
+
+const sessionStart = 1
+
 /** The event file of one run. It never throws, because a run must not fail for its curves. */
 export class EventFile {
   readonly #config: RunConfig
   readonly #startSeconds: number
-  readonly #scalars = new Map<string, Buffer>()
   #path: string | undefined
 
   /** Makes the file in `dir` contain exactly these rows, and the score of `summary`. */
@@ -29,9 +48,20 @@ export class EventFile {
     this.#config = config
     this.#startSeconds = Date.parse(config.startedAt) / 1000
     try {
-      const first = frame([time(this.#startSeconds), field(3, Buffer.from('brain.Event:2'))])
+      const first = frame(
+        this.#begin(0)
+          .tag(...fields.fileVersion)
+          .string('brain.Event:2'),
+      )
       // `SessionLog.START` makes TensorBoard forget the points of earlier files.
-      const start = frame([time(this.#startSeconds), field(7, Buffer.from([0x08, 1]))])
+      const start = frame(
+        this.#begin(0)
+          .tag(...fields.sessionLog)
+          .fork()
+          .tag(...fields.status)
+          .int32(sessionStart)
+          .join(),
+      )
       const wanted = Buffer.concat([first, start, ...rows.map((row) => this.#eventOf(row)), ...this.#scoreOf(summary)])
       const names = eventFilesIn(dir)
       const written = names.length === 1 ? readFileSync(join(dir, names[0]!)) : undefined
@@ -75,56 +105,57 @@ export class EventFile {
   }
 
   #event(step: number, seconds: number, scalars: Readonly<Record<string, number | undefined>>): Buffer {
-    const values: Buffer[] = []
-    for (const tag in scalars) if (Number.isFinite(scalars[tag])) values.push(this.#scalar(tag, scalars[tag]!))
-    const stepAndLength = Buffer.from([0x10, ...varint(step), 0x2a, ...varint(bytesIn(values))])
-    return frame([time(this.#startSeconds + seconds), stepAndLength, ...values])
+    const event = this.#begin(seconds)
+      .tag(...fields.step)
+      .int64(step)
+      .tag(...fields.summary)
+      .fork()
+    for (const [name, value] of Object.entries(scalars))
+      if (Number.isFinite(value))
+        event
+          .tag(...fields.value)
+          .fork()
+          .tag(...fields.name)
+          .string(name)
+          .tag(...fields.scalar)
+          .float(Math.fround(value!))
+          .join()
+    return frame(event.join())
   }
 
-  /** The next call with this tag overwrites the result. */
-  #scalar(tag: string, value: number): Buffer {
-    const bytes = this.#scalars.getOrInsertComputed(tag, () => field(1, Buffer.from([...field(1, Buffer.from(tag)), 0x15, 0, 0, 0, 0])))
-    bytes.writeFloatLE(value, bytes.length - 4)
-    return bytes
+  /** The time of an event follows the train clock, so TensorBoard's relative axis shows the training time. */
+  #begin(seconds: number): BinaryWriter {
+    return newWriter()
+      .tag(...fields.wallTime)
+      .double(this.#startSeconds + seconds)
   }
 }
 
 const isNetwork = ({ options }: RunConfig): boolean => options['optimizer'] !== undefined
 
-/** The time of an event follows the train clock, so TensorBoard's relative axis shows the training time. */
-function time(seconds: number): Buffer {
-  const bytes = Buffer.allocUnsafe(9)
-  bytes[0] = 0x09
-  bytes.writeDoubleLE(seconds, 1)
+let wire: typeof import('@bufbuild/protobuf/wire') | undefined
+
+function newWriter(): BinaryWriter {
+  wire ??= createRequire(import.meta.url)('@bufbuild/protobuf/wire') as typeof import('@bufbuild/protobuf/wire')
+  return new wire.BinaryWriter()
+}
+
+/** Finishes an event, and puts its length before it. The length and the event each have a checksum. */
+function frame(writer: BinaryWriter): Buffer {
+  const event = writer.finish()
+  const bytes = Buffer.allocUnsafe(event.length + 16)
+  bytes.writeBigUInt64LE(BigInt(event.length), 0)
+  bytes.writeUInt32LE(maskedChecksum(bytes.subarray(0, 8)), 8)
+  bytes.set(event, 12)
+  bytes.writeUInt32LE(maskedChecksum(event), 12 + event.length)
   return bytes
 }
 
-function varint(value: number): number[] {
-  return value < 128 ? [value] : [128 + (value % 128), ...varint(Math.floor(value / 128))]
-}
+/** The types of Node do not have this function yet. */
+const { crc32c } = zlib as typeof zlib & { crc32c: typeof zlib.crc32 }
 
-const field = (number: number, bytes: Buffer): Buffer => Buffer.concat([Buffer.from([8 * number + 2, ...varint(bytes.length)]), bytes])
-
-const bytesIn = (fields: readonly Buffer[]): number => fields.reduce((sum, { length }) => sum + length, 0)
-
-/** Room for the length of an event with its checksum, and for the checksum of the event. */
-const [head, tail] = [Buffer.alloc(12), Buffer.alloc(4)]
-
-function frame(fields: readonly Buffer[]): Buffer {
-  const bytes = Buffer.concat([head, ...fields, tail])
-  const end = bytes.length - tail.length
-  bytes.writeUInt32LE(end - head.length, 0)
-  bytes.writeUInt32LE(maskedChecksum(bytes, 0, 8), 8)
-  bytes.writeUInt32LE(maskedChecksum(bytes, head.length, end), end)
-  return bytes
-}
-
-/** CRC-32C, which is not the checksum of zlib. TFRecord rotates it and adds a constant. */
-function maskedChecksum(bytes: Uint8Array, start: number, end: number): number {
-  let sum = -1
-  for (let at = start; at < end; at++) {
-    sum ^= bytes[at]!
-    for (let bit = 0; bit < 8; bit++) sum = (sum >>> 1) ^ (0x82f63b78 & -(sum & 1))
-  }
-  return (((~sum >>> 15) | (~sum << 17)) + 0xa282ead8) >>> 0
+/** TFRecord rotates the checksum and adds a constant. */
+function maskedChecksum(bytes: Uint8Array): number {
+  const sum = crc32c(bytes)
+  return (((sum >>> 15) | (sum << 17)) + 0xa282ead8) >>> 0
 }
