@@ -25,7 +25,10 @@ export function formatOf(text: string, order: DateOrder): TimeFormat {
 const period = /^(\d{4})([- ]?[QW])(\d\d?)$/i
 const newYear = (year: string): number => daysOf(`${year}-1-1`, 'year')
 
-/** The first day of a quarter, an ISO week or a date. A week belongs to the year of its Thursday, and day 0 is a Thursday. */
+/**
+ * The first day of a quarter, an ISO week or a date. `Temporal` cannot make a date from a week.
+ * A week belongs to the year of its Thursday, and day 0 is a Thursday.
+ */
 export function firstDayOf(text: string, order: DateOrder = 'year'): number {
   const [, year, mark, count] = period.exec(text) ?? []
   if (!year) return daysInColumn(text, order)
@@ -34,10 +37,10 @@ export function firstDayOf(text: string, order: DateOrder = 'year'): number {
   return textOfDays(thursday, false).startsWith(year) ? thursday - 3 : Number.NaN
 }
 
-/** The ISO week that starts on a Monday. */
-export function weekOf(monday: number): { year: number; week: number } {
-  const year = textOfDays(monday + 3, false).slice(0, 4)
-  return { year: Number(year), week: 1 + Math.floor((monday + 3 - newYear(year)) / 7) }
+/** The ISO week of a day. */
+export function weekOf(days: number): { year: number; week: number } {
+  const date = new Temporal.PlainDate(1970, 1, 1).add({ days: Math.floor(days) })
+  return { year: date.yearOfWeek!, week: date.weekOfYear! }
 }
 
 const monthNames = 'January February March April May June July August September October November December'.split(' ')
