@@ -48,6 +48,7 @@ const integerMark = '\uFDD0\uFDEF'
 
 /**
  * Like {@link parseJson}, for rows of data. It also accepts `NaN` and `Infinity`, which Python writes.
+ * A reviver with `context.source` would be shorter, but with long ids, JSON Lines would take twice as long, and COCO three times.
  * @param exact - Converts the digits of an integer that float64 would round, such as an id
  * @param mayRound - The keys whose integers need not be exact
  */

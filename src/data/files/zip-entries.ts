@@ -1,3 +1,7 @@
+/**
+ * Reads the directory of a zip archive. The library yauzl refuses bytes after the archive, such as the padding of bsdtar, or the line end
+ * that a web server adds to a workbook. `zlib.ZipFile` prints a warning that it is experimental.
+ */
 import { crc32, inflateRawSync } from 'node:zlib'
 import type { U8 } from '../../base/memory/dtype.ts'
 import type { RawFile } from './raw-file.ts'

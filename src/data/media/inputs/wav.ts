@@ -1,4 +1,7 @@
-/** Reads WAV files with integer or floating-point samples. Other encodings are left to ffmpeg. */
+/**
+ * Reads WAV files with integer or floating-point samples. Other encodings are left to ffmpeg.
+ * The library audio-decode finds no samples after a tag of odd length, accepts a truncated file, and adds 6 MB to an installation.
+ */
 import { faultAt } from '../../files/file-fault.ts'
 
 /** One channel, with samples from −1 to 1. `rate` is in samples per second. */
