@@ -12,7 +12,7 @@ import type { TargetUse } from '../data/preprocessing/fit-target.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { Transformer, type TransformerJSON } from '../data/preprocessing/transformer.ts'
 import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
-import { resumesOlderRun } from '../run/launch/same-rows.ts'
+import { rowRulesOf } from '../run/launch/same-rows.ts'
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
 import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
@@ -26,7 +26,7 @@ import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import { isEmptyList, noRows, type PartialTarget, type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type ModelNotes, packModel, registerModels, unpackModel } from './registry.ts'
 import type { GroupedFitOptions } from './model-selection/groups.ts'
-import { fittedEncoders, LegacyEmbedder } from '../data/preprocessing/embedding/text-embedder.ts'
+import { fittedEncoders, BasicEmbedder } from '../data/preprocessing/embedding/text-embedder.ts'
 import { preparationFor } from './preparation-for.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 import { foldRuleOf, setFoldRule } from '../data/rows/fold-rule.ts'
@@ -107,7 +107,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
       const step = given === 'auto' ? preparationFor(last, rows, { y, resume: how.resume, hasMoreSteps }) : given.clone()
       if (!(step instanceof Transformer))
         rows = transformed(await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how)), rows)
-      else rows = withoutSplits(resumesOlderRun(how.resume), () => fitTransformer(step, rows, y as Target | undefined, last))
+      else rows = withoutSplits(!rowRulesOf(how.resume).fitsOnSplits, () => fitTransformer(step, rows, y as Target | undefined, last))
       before.push(step)
     }
     const { partition, [onSummarised]: onFitted }: FitOptions & TimedOptions = how
@@ -292,7 +292,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 }
 
-registerModels(Pipeline, LegacyEmbedder, MemberColumns, DateParts, DateDifference, MissingIndicator, ...knownModels)
+registerModels(Pipeline, BasicEmbedder, MemberColumns, DateParts, DateDifference, MissingIndicator, ...knownModels)
 
 const listOfSteps: Kind = {
   expected: "a list such as ['auto', new LinearRegression()], the last one an estimator",

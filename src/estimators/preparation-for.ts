@@ -2,11 +2,11 @@ import { kinds } from '../base/option-checks.ts'
 import { automaticPreparation, type Embedded, type ModelInput, ownTarget } from '../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../data/preprocessing/column-transformer.ts'
 import type { FitTarget } from '../data/preprocessing/fit-target.ts'
-import { legacyPreparation } from '../data/preprocessing/legacy-preparation.ts'
+import { plainPreparation } from '../data/preprocessing/plain-preparation.ts'
 import { type TableRows, tableOf } from '../data/preprocessing/table.ts'
 import type { AutomaticTarget } from '../data/preprocessing/telling-gaps.ts'
 import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
-import { resumesLegacyPreparation, resumesOlderRun } from '../run/launch/same-rows.ts'
+import { rowRulesOf } from '../run/launch/same-rows.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import type { AnyEstimator } from './table.ts'
 
@@ -35,10 +35,11 @@ export function preparationFor(
   rows: TableRows,
   { embedded, y, resume, hasMoreSteps }: Circumstances = {},
 ): ColumnTransformer {
-  if (fixesColumns(estimator, rows) || resumesLegacyPreparation(resume)) return legacyPreparation(rows, estimator.takes, embedded)
+  const rules = rowRulesOf(resume)
+  if (fixesColumns(estimator, rows) || rules.preparation === 'plain') return plainPreparation(rows, estimator.takes, embedded)
   const target = targetFor(estimator, rows, y as FitTarget | undefined)
   const takes = hasMoreSteps ? estimator.takes : inputOf(estimator)
-  return withoutSplits(resumesOlderRun(resume), () => automaticPreparation(rows, takes, embedded, target))
+  return withoutSplits(!rules.fitsOnSplits, () => automaticPreparation(rows, takes, embedded, target))
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */

@@ -38,6 +38,7 @@ import { keepPrepared } from './prepare/use-workers.ts'
 import { sumWeights } from '../data/rows/lazy-weights.ts'
 import { moveSignal } from '../base/abort.ts'
 import { warnIfInterrupted } from './warn-if-interrupted.ts'
+import { resumedOptions } from './resumed-options.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
 export interface RowOptions {
@@ -82,7 +83,7 @@ export async function planFit(spec: FitSpec, run: RunOptions = {}): Promise<Role
   if (system.kind === 'deep' || (system.learns === 'network' && !('learning' in input)))
     throw new ConfigError(`fit: ${system.id} trains networks — expected a classical system, such as km-lloyd (use train for networks)`)
   const spread = spreadOf(spec, system)
-  const options = resolveOptions(system, spec.systemOptions ?? {})
+  const options = resolveOptions(system, { ...resumedOptions(system, spec.resume), ...spec.systemOptions })
   const rows = rowsOf(spec, system, options, spread)
   const context = { worldSize: spread.workers, maxSteps: spec.maxSteps ?? 300, reproducible: spec.reproducible ?? false }
   const program = 'build' in system ? programOf(system, context, options) : undefined

@@ -1,18 +1,14 @@
 /** Builds the job of a system with roles. `fit`, `train`, agents and streams each say what they need, and all get their job here. */
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { ConfigError } from '../base/errors.ts'
 import { packageVersion } from '../base/files/versions.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
-import { readManifest } from '../engine/checkpoint/checkpoint.ts'
 import type { JobRows, RoleJob } from '../engine/job/job.ts'
-import { sha256Of } from '../engine/job/sha256.ts'
 import { learningHash } from '../engine/program/learning-hash.ts'
 import { programHash } from '../engine/program/program.ts'
 import { roleNeeds, shapeOf, withReplacedRanks } from '../engine/roles/role-rank.ts'
 import { noData } from '../engine/rows/data-reference.ts'
-import { largestBlock, noRows, rowBytesOf, type RowPlan } from '../engine/rows/row-plan.ts'
+import { largestBlock, noRows, rowBytesOf } from '../engine/rows/row-plan.ts'
 import { readsOnDemand } from '../engine/rows/split-reader.ts'
 import { type ClassicalSystem, codeOf } from '../systems/define.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
@@ -23,6 +19,8 @@ import type { Spread } from './launch/spread.ts'
 import { checkpointSpec } from './options/checkpoint-spec.ts'
 import type { SpreadOptions } from './options/spec.ts'
 import { learnerReference } from './user-code/system-reference.ts'
+import { resumedManifest } from './resumed-options.ts'
+import { roleFingerprint } from './role-fingerprint.ts'
 
 /** The needs of a caller. `options` are those of the system, with their defaults. */
 export interface RoleRequest
@@ -33,8 +31,6 @@ export interface RoleRequest
   readonly rows?: JobRows | undefined
   /** The part of `input` that a checkpoint must match (default: all of it). */
   readonly matched?: object
-  /** The parts that earlier versions matched instead. */
-  readonly formerlyMatched?: readonly object[]
   /** The facts for the record that only the caller knows. */
   readonly described: Pick<Described, 'workload' | 'samplesPerStep' | 'options'> & Partial<Described>
 }
@@ -61,15 +57,13 @@ export async function planRoles(
   spec: SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number },
   request: RoleRequest,
 ): Promise<RolePlan> {
-  const { spread, rows: assigned, matched = request.input, formerlyMatched, described, ...work } = request
+  const { spread, rows: assigned, matched = request.input, described, ...work } = request
   const { options, input, program, maxSteps: steps } = work
   const { workers: p } = spread
   const { data, rows: plan } = assigned ?? { data: noData, rows: noRows(p) }
   const absent = system.input?.required.find((name) => Reflect.get(input, name) === undefined)
   if (absent) throw new ConfigError(`${system.id}: the input has no ${absent} — expected fit({ input: { ${absent}: … } })`)
   const code = codeOf(system)
-  const hashesOf = (part: object) => fingerprints(system, { ...options, ...part }, plan, spec.resume !== undefined)
-  const former = formerlyMatched?.map(hashesOf).flatMap((each) => [each.programHash, ...(each.formerHashes ?? [])])
   const hasCompanion = getsCompanion(system, request, spec.resume)
   const worldSize = p + Number(hasCompanion)
   const planned: RoleJob = {
@@ -85,8 +79,9 @@ export async function planRoles(
     reproducible: spec.reproducible === true,
     ...work,
     ...checkpointSpec(spec),
-    ...(program ? { programHash: programHash(program), learns: learningHash(program) } : hashesOf(matched)),
-    ...(former && { formerHashes: former }),
+    ...(program
+      ? { programHash: programHash(program), learns: learningHash(program) }
+      : roleFingerprint(system, { ...work, matched }, plan, spec.resume)),
   }
   const hasBackend = system.learns === 'network'
   const takesPasses = hasBackend ? undefined : code.takesPasses
@@ -137,33 +132,7 @@ function getsCompanion(system: ClassicalSystem, { spread, options }: RoleRequest
   if (!['all', 'splits', 'none'].includes(rows))
     throw new ConfigError(`${system.id}: a companion has no rows of its own — expected rows: 'all', 'splits' or 'none', got '${rows}'`)
   if (spread.workers === 1 || spread.fabric === 'sites') return false
-  if (resume === undefined || code.stateFrom || !existsSync(join(resume, 'checkpoint/latest.json'))) return true
+  const saved = code.stateFrom ? undefined : resumedManifest(resume)
   // If each rank has saved its own state in a run without a companion, the run must continue without one.
-  const { perRank, files, worldSize } = readManifest(join(resume, 'checkpoint'))
-  return !perRank || files.length > worldSize
-}
-
-/** A resumed run tries the subsets of at most this many free options. */
-const mostFree = 8
-
-/**
- * A checkpoint must match the system, its options and input, and the columns and classes of the data. The evaluations of an agent may
- * change. The broker is free too, and so is an option that was added later and has its default.
- */
-function fingerprints(
-  { id, options: known }: ClassicalSystem,
-  { evaluateEvery: _, agentEvaluation: __, ...values }: RoleJob['options'],
-  { width, classes }: RowPlan,
-  resumes: boolean,
-): Pick<RoleJob, 'programHash' | 'formerHashes'> {
-  const isUnused = (name: string): boolean => known[name]?.isLater === true && known[name].default === values[name]
-  const isFree = (name: string): boolean => known[name]?.type === 'broker' || isUnused(known[name]?.needs ?? name)
-  const hashWith = (free: readonly string[]): string => {
-    const kept = Object.entries(values).filter(([name]) => !isFree(name) || free.includes(name))
-    return sha256Of(JSON.stringify([id, Object.fromEntries(kept), width, classes?.length]))
-  }
-  // Up to version 0.3, `train` also hashed the free options that the system had at that time, which may be any subset of today's.
-  const subsets: string[][] = [[]]
-  for (const name of Object.keys(known).filter(isFree).slice(0, mostFree)) subsets.push(...subsets.map((each) => [...each, name]))
-  return { programHash: hashWith([]), ...(resumes && { formerHashes: subsets.slice(1).map(hashWith) }) }
+  return !saved?.perRank || saved.files.length > saved.worldSize
 }

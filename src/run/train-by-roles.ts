@@ -29,6 +29,7 @@ import { type TrainRun, trainRunOf } from './train-result.ts'
 import { type ModelAndRows, objectiveOf, prepareModelAndRows, recipeOf, virtualSecondsPerRow } from './prepare/train-plan.ts'
 import { TrainedModel } from '../nn/inference/trained-model.ts'
 import { keepPrepared } from './prepare/use-workers.ts'
+import { resumedOptions } from './resumed-options.ts'
 
 /** The options of `train` that systems with roles do not support. */
 const ofPrograms = [
@@ -65,7 +66,7 @@ export async function describeTrainingByRoles(
   const { model, data, table } = plan
   const { until, validation, gradClipNorm, gradClipValue, partition = { kind: 'shared' }, schedule = { kind: 'constant' } } = spec
   const spread = spreadOf(given, system)
-  const options = resolveOptions(system, spec.systemOptions ?? {})
+  const options = resolveOptions(system, { ...resumedOptions(system, spec.resume), ...spec.systemOptions })
   const { loss, metric } = objectiveOf(spec, model)
   const recipe = recipeOf({}, spec, options, 1)
   const { optimizer, globalBatchSize: batchSize } = recipe

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest'
 import { data, DecisionTreeRegressor, Pipeline } from '../../dist/index.js'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
+import { asFirstRecord } from '../first-record.ts'
 
 const home = tempFolder('dates')
 
@@ -77,14 +78,15 @@ it('resumes a run of tutti 0.4.0 with the dates of its start', async () => {
   const asThen = ['--zones', 'utc', '--categorical', 'month']
   await tutti('run', '--data', olderTable(true), ...asThen, '--model', 'mlp:2', '--steps', '1', '--out', out)
   const saved = JSON.parse(readFileSync(join(out, 'command.json'), 'utf8'))
-  write('older/command.json', JSON.stringify({ ...saved, zones: undefined, categorical: undefined, isUntyped: undefined }))
+  write('older/command.json', JSON.stringify({ ...saved, zones: undefined, categorical: undefined }))
+  asFirstRecord(out, 2)
   olderTable()
   const { exitCode, stderr } = await tutti('run', '--resume', out, '--steps', '2')
   expect(exitCode, stderr).toBe(0)
 })
 
 it('gives a model of tutti 0.4.0 the dates of its training', async () => {
-  const older = await data.readFile(olderTable(), { olderDates: true })
+  const older = await data.readFile(olderTable(), { firstYear: 1969, findsMonths: false })
   expect(older.dates).toEqual(['year', 'year', null])
   const model = await new Pipeline(['auto', new DecisionTreeRegressor()]).fit(older)
   expect(model.predict(await data.readFile(olderTable()))).toEqual(model.predict(older))

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest'
 import { data, DecisionTreeClassifier, Pipeline } from '../../dist/index.js'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
+import { asFirstRecord } from '../first-record.ts'
 
 const home = tempFolder('declared-text')
 const [parquet, csv, json, sheet] = ['parquet', 'csv', 'json', 'xlsx'].map((ending) => join(home, `rows.${ending}`))
@@ -43,7 +44,8 @@ it.each([false, true])('resumes a run with the types of its start; from tutti 0.
   const out = join(home, `run-${isOld}`)
   await tutti('run', '--data', parquet, '--model', 'mlp:2', '--steps', '1', '--out', out, ...(isOld ? ['--guess-types'] : []))
   const file = join(out, 'command.json')
-  if (isOld) writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), guessTypes: undefined, isUntyped: undefined }))
+  if (isOld) writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), guessTypes: undefined }))
+  if (isOld) asFirstRecord(out, 2)
   const { exitCode, stderr } = await tutti('run', '--resume', out, '--steps', '2')
   expect(exitCode, stderr).toBe(0)
 })

@@ -4,14 +4,7 @@
  */
 import type { ErrorJSON } from '../../src/base/errors.ts'
 import type { FabricName } from '../../src/fabric/launch.ts'
-import {
-  type MetricRow,
-  type RankRecord,
-  type RunConfig,
-  type RunRecord,
-  type TraceEvent,
-  recordVersion,
-} from '../../src/engine/records/record.ts'
+import type { MetricRow, RankRecord, RunConfig, RunRecord, TraceEvent } from '../../src/engine/records/record.ts'
 
 export interface SyntheticOptions {
   readonly id?: string
@@ -119,7 +112,8 @@ export function syntheticRecord(given: SyntheticOptions = {}): RunRecord {
   const cpuSeconds = ranks.reduce((a, rank) => a + rank.cpuSeconds, 0)
   return {
     config: {
-      recordVersion,
+      format: 'tutti-run',
+      recordVersion: 2,
       id: given.id ?? [workload, rows, system, fabric, processes, threadsPerProcess, seed].join('-').replace(/\//g, '-'),
       system,
       workload,

@@ -70,9 +70,9 @@ describe('the password of a broker', () => {
 it.each(ways)('%s resumes with another broker, and with a later option that has its default', async (name, system, start) => {
   const out = join(scratch, `later ${name}`)
   const first = await start({ system, systemOptions: { broker }, out }, 1)
-  const options = { added: option.later(option.integer({ default: 0, doc: 'unused' })), ...system.options }
+  const options = { added: option.integer({ default: 0, doc: 'unused' }), ...system.options }
   const resumed = { system: { ...system, options }, out, resume: out }
-  await expect(start({ ...resumed, systemOptions: { added: 1 } }, 2)).rejects.toThrow('with other options')
+  await expect(start({ ...resumed, systemOptions: { added: 1 } }, 2)).rejects.toThrow('the option added = 0')
   const { summary } = await start({ ...resumed, systemOptions: { broker: 'none' } }, 2)
   expect(summary.resumedAt).toBe(first.summary.steps)
   expect(summary.steps).toBeGreaterThan(first.summary.steps)

@@ -1,11 +1,12 @@
 /** Automatic preprocessing finds what decides the target in dates, gaps, codes and text. */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { describe, expect, it } from 'vitest'
 import * as tutti from '../../dist/index.js'
 import { slow, slowExcept } from '../slow.ts'
+import { asFirstRecord } from '../first-record.ts'
 
 const { data, nn, optim, Pipeline } = tutti
 const folder = mkdtempSync(join(tmpdir(), 'tutti-automatic-'))
@@ -122,8 +123,7 @@ describe('a network', () => {
   it('resumes a run without a version of its preprocessing twice', slow, async () => {
     const out = join(folder, 'run')
     await tutti.train({ ...spec, model: model(4), data: dated, out })
-    const { preparationVersion: _, ...config } = JSON.parse(readFileSync(join(out, 'config.json'), 'utf8'))
-    writeFileSync(join(out, 'config.json'), JSON.stringify(config))
+    asFirstRecord(out)
     for (const steps of [4, 6]) {
       const run = await tutti.train({ ...spec, model, data: dated, out, resume: out, until: { steps } })
       expect(run.model.preparation!.getFeatureNamesOut()).toEqual(legacyNames)

@@ -42,7 +42,7 @@ it.each([
   if (command === 'run') expect(readRun(dir).summary.resumedAt ?? 0).toBe(before)
 })
 
-it.each(Object.entries(runs).filter(([name]) => name !== 'with-extra'))('the program %s resumes', async (name, run) => {
+it.each(Object.entries(runs))('the program %s resumes', async (name, run) => {
   const out = `interrupted/${name}`
   const { steps } = readRun(out).summary
   const learned = await run({ out, resume: out })

@@ -37,7 +37,7 @@ describe('the answers of 0.3.0', () => {
   it.each(['searched', 'stream', 'policy', 'fine-tuned'])('readRun reads the record of %s', (name) => {
     const { config, summary } = readRun(join(folder, name))
     const written = (file: string) => JSON.parse(readFileSync(join(folder, name, file), 'utf8')) as object
-    expect({ config, summary }).toMatchObject({ config: written('config.json'), summary: written('summary.json') })
+    expect({ config, summary }).toMatchObject({ config: { ...written('config.json'), recordVersion: 2 }, summary: written('summary.json') })
   })
 })
 
@@ -53,7 +53,7 @@ describe('the interrupted runs of 0.3.0', () => {
       expect(before.summary.status).toBe('interrupted')
       const learned = await run({ out, resume: out })
       const { config, summary } = readRun(out)
-      expect(config.programHash).toBe(before.config.programHash)
+      expect(config.systemOptions).toMatchObject(before.config.systemOptions)
       expect(summary.status).toBe('done')
       expect(summary.steps).toBeGreaterThan(before.summary.steps)
       if (!searches.includes(name)) expect(summary.resumedAt).toBe(before.summary.steps)
@@ -66,7 +66,7 @@ describe('the interrupted runs of 0.3.0', () => {
     const before = readRun(out)
     expect(before.summary.status).toBe('interrupted')
     await tutti('fit --resume command', scratch)
-    expect(readRun(out)).toMatchObject({ config: { programHash: before.config.programHash }, summary: { status: 'done' } })
+    expect(readRun(out)).toMatchObject({ config: { system: before.config.system }, summary: { status: 'done' } })
     expect(existsSync(join(out, 'model.safetensors'))).toBe(true)
   })
 })

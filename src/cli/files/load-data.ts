@@ -14,6 +14,7 @@ import { present } from '../../base/present.ts'
 import { withoutWarnings } from '../../base/warn.ts'
 import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
 import type { ReadContext } from '../../data/read-context.ts'
+import { usualRowRules } from '../../data/row-rules.ts'
 
 /** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
 export type RoomCheck = (sample: Dataset, factor: number) => Promise<void>
@@ -51,14 +52,10 @@ export function nameOfData(path: string): string {
 const quickBytes = 2 ** 23
 
 /** The settings for reading the user's file. */
-export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, ReadingSettings {
+export interface FileSettings extends Pick<RunSettings, 'target' | 'rows' | 'rowRules'>, ReadingSettings {
   readonly task?: 'classes' | 'values' | undefined
   /** Whether rows without a target are kept. {@link noteAssumptions} reports the number of dropped rows (default: `drop`). */
   readonly unlabelled?: 'drop' | 'keep'
-  /** Whether tutti 0.3.0 or older started this run. Its checkpoint needs the same numbers, so `detect` stays `basic`. */
-  readonly isLegacy?: boolean
-  /** Whether tutti 0.4.0 or older started this run. Its checkpoint needs the same rows: guessed types, `olderDates`, and times in UTC. */
-  readonly isUntyped?: boolean
   /** The arrays of an archive that form a row. */
   readonly inputs?: readonly string[] | undefined
   readonly normalize?: Dataset['normalize']
@@ -81,11 +78,11 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
 /** The local path of the user's table, which is fetched if it is remote. */
 export async function pathOfTable(
   source: string,
-  { query, isUntyped, encoding }: Pick<FileSettings, 'query' | 'isUntyped' | 'encoding'>,
+  { query, rowRules, encoding }: Pick<FileSettings, 'query' | 'rowRules' | 'encoding'>,
   output: Output,
 ): Promise<string> {
   if (remoteKind(source) || query !== undefined) (await import('../../data/remote/local-copy.ts')).requireQuery([source], query, '--query')
-  return await localPath(source, { query, isUntyped, encoding }, output)
+  return await localPath(source, { query, keepsTypes: rowRules?.keepsTypes, encoding }, output)
 }
 
 /** Reads the user's table. */
@@ -95,15 +92,15 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, keys, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
-  const { image, isLegacy, fixesColumns, readBy } = settings
-  const { detect = 'detect' in known && id !== 'numpy' && !isLegacy && !fixesColumns ? 'full' : undefined } = settings
+  const { image, rowRules = usualRowRules, fixesColumns, readBy } = settings
+  const { detect = 'detect' in known && id !== 'numpy' && rowRules.detect === 'full' && !fixesColumns ? 'full' : undefined } = settings
   const options = {
     ...present({ target, rows, keys, inputs: settings.inputs, targets: settings.targets, normalize: settings.normalize }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
     ...readerOptions(settings),
     ...present({ detect }),
-    ...(settings.isUntyped && (id === 'parquet' || id === 'arrow') && { guessTypes: true }),
-    ...(settings.isUntyped && 'olderDates' in known && id !== 'numpy' && { olderDates: true }),
+    ...(!rowRules.keepsTypes && (id === 'parquet' || id === 'arrow') && { guessTypes: true }),
+    ...('firstYear' in known && id !== 'numpy' && rowRules.dates),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }
@@ -121,9 +118,8 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   return dataset
 }
 
-/** Older runs keep their ids, because the fingerprint of their rows includes them. */
-function idRule({ usedColumns, isUntyped, fixesColumns, readBy = {} }: FileSettings): ReadContext['dropsIds'] {
-  if (!usedColumns || isUntyped || fixesColumns) return undefined
+function idRule({ usedColumns, rowRules = usualRowRules, fixesColumns, readBy = {} }: FileSettings): ReadContext['dropsIds'] {
+  if (!usedColumns || !rowRules.dropsIds || fixesColumns) return undefined
   const groups = [parseSplit(readBy.split), readBy.partition].flatMap((rule) => (rule && 'column' in rule ? String(rule.column) : []))
   return { except: [...usedColumns, ...groups] }
 }
@@ -137,7 +133,7 @@ async function workersOf(flags: RunSettings): Promise<ReadContext> {
 /** Reads a table whose times become features. If their offsets differ, it is read again, because people act by their local hour. */
 export async function readFeatures(source: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const inUtc = await readUserFile(source, settings, output, check)
-  if (!inUtc.dates || settings.isUntyped) return inUtc
+  if (!inUtc.dates || settings.rowRules?.findsLocalTimes === false) return inUtc
   const { hasSeveralZones, keepsDurations } = await import('../../data/preprocessing/local-times.ts')
   if (!hasSeveralZones(inUtc)) return inUtc
   const local = await readUserFile(source, { ...settings, zones: 'local', isRepeated: true }, output)

@@ -31,7 +31,7 @@ export function withSecretsAside(source: string, output: Output): string {
 /** The path of a local file, or of the copy of a remote one. Standard input can be read only once, so a second call gets the same copy. */
 export async function localPath(
   source: string,
-  options: Pick<CopyOptions, 'query' | 'isUntyped' | 'encoding' | 'only'>,
+  options: Pick<CopyOptions, 'query' | 'keepsTypes' | 'encoding' | 'only'>,
   output: Output,
 ): Promise<string> {
   if (remoteKind(source) === undefined) return source

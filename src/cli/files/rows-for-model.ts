@@ -44,7 +44,7 @@ export async function readingFor(trained: TrainedModel, path: string, given: Set
   const settings = await withSeveralTargets(path, given)
   const isOwn = settings.loss === undefined ? prefersOwnLoss(model) : settings.loss === 'model' && hasOwnLoss(model)
   const takesArrays = !(table.text ?? table.image ?? table.preparation ?? table.columns) && (await findReader(path)).id === 'numpy'
-  const arrays = takesArrays && !settings.isUntyped ? await arrayShapes(path) : undefined
+  const arrays = takesArrays && settings.rowRules?.findsInputs !== false ? await arrayShapes(path) : undefined
   if (!arrays) return isOwn && joinedParts(model.graph, 'target').length === 0 ? { target: 'none', ...settings } : settings
   return { ...(await withArrays(trained, path, arrays, settings, isOwn)), ...byteScaling(namedInputs(model)) }
 }

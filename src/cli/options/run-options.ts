@@ -31,6 +31,7 @@ import { parseFault, parseHosts, parseNetwork, parsePartition, parseSchedule } f
 import { workerOptionNames } from '../../base/worker-option-names.ts'
 import { parsePorts } from '../../fabric/hosts/ports.ts'
 import { allLossNames } from '../../nn/losses.ts'
+import type { RowRules } from '../../data/row-rules.ts'
 
 /** One flag. */
 export interface RunOption {
@@ -284,7 +285,12 @@ export const taskOfRun = {
 export const isTextTask = ({ task }: { readonly task?: string | undefined }): boolean => task === 'text'
 
 /** The settings of `tutti run`. */
-export type RunSettings = ValuesOf<typeof rows & typeof fineTuning & typeof reading & typeof spreading & typeof budget & typeof training>
+export type RunSettings = ValuesOf<
+  typeof rows & typeof fineTuning & typeof reading & typeof spreading & typeof budget & typeof training
+> & {
+  /** Those of a resumed run (default: the usual ones). */
+  readonly rowRules?: RowRules
+}
 
 /** The settings for training and stopping, which `run` and `compare` share. */
 export type TrainingSettings = ValuesOf<typeof budget & typeof training>

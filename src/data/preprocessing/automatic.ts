@@ -8,7 +8,7 @@ import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
 import { DateDifference, DateParts, MissingIndicator } from './derived-columns.ts'
 import { embeddingSteps } from './embedding/embedding-steps.ts'
 import { targetOf } from './fit-target.ts'
-import { legacyPreparation } from './legacy-preparation.ts'
+import { plainPreparation } from './plain-preparation.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
@@ -42,8 +42,8 @@ export type ModelInput = Taken | 'sparse' | 'sparse shares' | 'lean codes'
 export interface Embedded {
   readonly model: string
   readonly columns: readonly number[]
-  /** Whether the encoder is read as in tutti 0.3.0. */
-  readonly isLegacy?: boolean
+  /** Whether the encoder is read with only its basic settings. */
+  readonly isBasic?: boolean
 }
 
 /** The facts about a model that decide how columns are encoded. */
@@ -73,7 +73,7 @@ export function automaticPreparation(
   target = ownTarget(rows),
 ): ColumnTransformer {
   // A recommender needs exactly one code for each user and each item.
-  if (takes === 'codes') return legacyPreparation(rows, takes, embedded)
+  if (takes === 'codes') return plainPreparation(rows, takes, embedded)
   const table = tableOf(rows)
   const judged = columnKinds(table)
   const places = (...kinds: ColumnKind[]): number[] =>

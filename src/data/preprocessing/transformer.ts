@@ -22,6 +22,8 @@ import { respelled } from '../../base/spellings.ts'
 import { warningScope } from '../../base/warn.ts'
 import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
 import { type ColumnBlock, isColumnBlock } from './column-block.ts'
+import { upgraded } from '../../stored/format.ts'
+import { preparationFormat } from '../../stored/preparation.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
@@ -247,9 +249,15 @@ export abstract class Transformer {
 
   /** Loads the result of {@link toJSON}. @throws {CheckpointError} for other JSON, or for steps that this transformer does not have */
   fromJSON(json: TransformerJSON): this {
-    const { format, version, sparseThreshold, parts, ...table } = json
-    if (format !== 'tutti-preparation' || version !== 1)
-      throw new CheckpointError(`${this.constructor.name}: unknown format — expected a saved transformer of version 1, got something else`)
+    if (json?.format !== preparationFormat.kind)
+      throw new CheckpointError(`${this.constructor.name}: unknown format — expected a saved transformer, got something else`)
+    const {
+      format: _,
+      version: __,
+      sparseThreshold,
+      parts,
+      ...table
+    } = upgraded<TransformerJSON>(preparationFormat, json, 'the preprocessing')
     const ruleOf = (kind: string): Step['rule'] => {
       const rules = this.rules()
       const rule = rules.find((each) => each.kind === kind)

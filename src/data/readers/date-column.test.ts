@@ -57,8 +57,8 @@ test.each([
   expect(note?.text.match(/may be (.*?):/)?.[1]).toBe(unit)
 })
 
-test('olderDates keeps only the newer forms of months as text', () => {
-  const isRead = (text: string): boolean => dateColumn([text], { olderDates: true }).order !== undefined
+test('findsMonths: false keeps only the short forms of months as text', () => {
+  const isRead = (text: string): boolean => dateColumn([text], { findsMonths: false }).order !== undefined
   expect(['Jan-20', "Jan '20", 'März2020', '2020 Jan', '2020/01', '2020M01', '1/2020'].filter(isRead)).toEqual([])
   expect(['Jan 2020', 'Jan.2020', '2020-01', '15-Jan-20', '2020-Jan-15', '08:15'].every(isRead)).toBe(true)
 })

@@ -18,10 +18,10 @@ export interface DateColumn {
   readonly note: string
 }
 
-/** The forms of months that `olderDates` keeps as text: `Jan-20`, `Jan2020`, `2020 Jan`, `2020/01`, `2020M01` and `01/2020`. */
-const newerMonth = /^(\D+\d\d|[\p{L}\p{M}]+\d{4}|\d{4}\D+|\d{4}(\/|[- ]?M)\d\d?|\d\d?[-/]\d{4})$/iu
+/** The forms of months that `findsMonths` decides about: `Jan-20`, `Jan2020`, `2020 Jan`, `2020/01`, `2020M01` and `01/2020`. */
+const monthForms = /^(\D+\d\d|[\p{L}\p{M}]+\d{4}|\d{4}\D+|\d{4}(\/|[- ]?M)\d\d?|\d\d?[-/]\d{4})$/iu
 
-const isExcluded = (text: string, { olderDates = false }: TableOptions): boolean => olderDates && newerMonth.test(text)
+const isExcluded = (text: string, { findsMonths = true }: TableOptions): boolean => !findsMonths && monthForms.test(text)
 
 /** Whether more than half of some texts are dates. */
 export function areMostlyDates(texts: readonly string[], options: TableOptions): boolean {
@@ -35,7 +35,7 @@ export const hasTime = (text: string): boolean => text.includes(':') && Math.abs
 
 /** Converts a column to days if every text is a date or time, and the order of day and month is known. */
 export function dateColumn(texts: readonly string[], options: TableOptions, name = ''): DateColumn {
-  const { dates, detect } = options
+  const { dates, detect, firstYear } = options
   const told = typeof dates === 'string' ? dates : detect === 'full' ? likelyOrder(texts) : undefined
   const excluded = texts.find((text) => isExcluded(text, options))
   const found = excluded === undefined ? readDates(texts, told) : undefined
@@ -43,7 +43,7 @@ export function dateColumn(texts: readonly string[], options: TableOptions, name
   if (found && mayLackYears(texts))
     return { note: `has days or months such as ${excerpt(texts[0])}: it is read as text; write their years with four digits` }
   if (found) {
-    const century = options.olderDates ? { firstYear: usualFirstYear, note: '' } : centuryOf(texts, found.days, name)
+    const century = firstYear === undefined ? centuryOf(texts, found.days, name) : { firstYear, note: '' }
     const zones = zonesOf(texts, options)
     const order = withRules(found.order, { firstYear: century.firstYear, isLocal: zones.isLocal })
     const days = order === found.order ? found.days : Float64Array.from(texts, (text) => daysOf(text, order))

@@ -34,8 +34,10 @@ export interface TableOptions extends ReadOptions {
   readonly dates?: 'day' | 'month' | readonly (DateOrder | null)[]
   /** Whether a text such as `2024-12-31T08:15+01:00` is read as 07:15 in `utc`, or as 08:15 in its `local` time (default: `utc`). */
   readonly zones?: 'utc' | 'local'
-  /** Whether two-digit years always mean 1969 to 2068, and months such as `Jan-20` stay text, as in tutti 0.4.0 (default: false). */
-  readonly olderDates?: boolean
+  /** The first of the hundred years that two digits can mean, such as 1969 (default: chosen for each column). */
+  readonly firstYear?: number
+  /** False keeps months such as `Jan-20`, `01/2020` and `2020M01` as text (default: true). */
+  readonly findsMonths?: boolean
   /** The texts that mark a missing value (default: the empty text, `?`, and common spellings of `NA`, `NaN`, `null` and `None`). */
   readonly missingValues?: readonly string[]
   /**
@@ -109,7 +111,8 @@ export const tableOptions: KnownOptions = {
   },
   dates: { expected: "'day' or 'month'", fits: (value) => value === 'day' || value === 'month' || Array.isArray(value) },
   zones: oneOf('utc', 'local'),
-  olderDates: kinds.flag,
+  firstYear: kinds.count,
+  findsMonths: kinds.flag,
   missingValues: textList,
   missing: oneOf('nan', 'mean', 'drop', 'error'),
   unlabelled: oneOf('error', 'drop', 'keep'),

@@ -52,6 +52,6 @@ function checkPlainArray(options: NumpyOptions, { name, features, classes }: Dat
     throw new ConfigError(faultText(`numpy: the option ${unmet} cannot be applied to ${name}`, expected, 'other arrays', mend))
   }
   const column = /^(first|last|-?\d+)$/.test(String(target)) ? ['target'] : []
-  const ofColumns = ['numeric', 'text', 'keys', 'categories', 'dates', 'zones', 'olderDates', 'detect']
+  const ofColumns = ['numeric', 'text', 'keys', 'categories', 'dates', 'zones', 'firstYear', 'findsMonths', 'detect']
   warnOfUnused('numpy', options, [...column, ...ofColumns], `${name} is not read by columns`)
 }

@@ -20,8 +20,8 @@ export interface LocalCopy extends Disposable {
 export interface CopyOptions extends ReadContext {
   /** The SQL whose result is the table, for PostgreSQL. */
   readonly query?: string | undefined
-  /** Whether the result must have the bytes that tutti 0.4.0 wrote, so that its runs resume. */
-  readonly isUntyped?: boolean | undefined
+  /** False copies the result of a query as plain CSV, in UTC (default: true). */
+  readonly keepsTypes?: boolean | undefined
   /** Selects the files of a folder on S3 by their relative names (default: the parts of a table). */
   readonly only?: RegExp
   /** Whether even a large table on S3 is downloaded. Otherwise only `openRawFile` can read its files. */
@@ -35,7 +35,7 @@ export const shortHash = (text: string): string => createHash('sha256').update(t
 /** The folder with the cached versions of an address. */
 export const versionsOf = (address: string): string => join(cacheFolder(), 'remote', shortHash(address))
 
-/** Releases up to 0.4.0 used `v-`. Their copies may lack rows, so they are replaced. */
+/** Begins the name of a complete copy. Any other folder in the cache is replaced. */
 const versionMark = 'v2-'
 
 export const versionFolder = (dir: string, version: string): string => join(dir, versionMark + version)

@@ -97,7 +97,7 @@ export function typedCopy(rows: string, fields: readonly FieldDef[]): Copy {
   }
 }
 
-/** The copy that tutti 0.4.0 made. Its runs and streams resume only with the same bytes. */
+/** A copy as plain CSV. A run or a stream that began with it resumes only with the same bytes. */
 export function untypedCopy(rows: string, fields: readonly FieldDef[]): Copy {
   const casts: Readonly<Record<number, string>> = { [ids.bool]: '::text', [ids.money]: '::numeric' }
   const aliases = fields.map((_, at) => `c${at}`).join()

@@ -12,7 +12,7 @@ import { settingsOf } from './postgres-settings.ts'
 export async function* queryAsCsv(
   address: string,
   query: string,
-  { signal, isUntyped }: { readonly signal?: AbortSignal | undefined; readonly isUntyped?: boolean | undefined },
+  { signal, keepsTypes = true }: { readonly signal?: AbortSignal | undefined; readonly keepsTypes?: boolean | undefined },
 ): AsyncGenerator<Buffer> {
   const { copyTo } = await loadPostgres()
   let client: Client | undefined
@@ -20,11 +20,11 @@ export async function* queryAsCsv(
   signal?.addEventListener('abort', end)
   try {
     client = await connect(settingsOf(address), signal)
-    await begin(client, isUntyped ? 'UTC' : process.env['PGTZ'])
+    await begin(client, keepsTypes ? process.env['PGTZ'] : 'UTC')
     const rows = `(${withoutEnd(query)}\n) as result`
     // The extended protocol refuses several statements.
     const { fields } = await client.query({ text: `select * from ${rows} limit $1`, values: [0] })
-    const { head, statement } = (isUntyped ? untypedCopy : typedCopy)(rows, fields)
+    const { head, statement } = (keepsTypes ? typedCopy : untypedCopy)(rows, fields)
     yield Buffer.from(head)
     const copy = client.query(copyTo(statement))
     yield* copy

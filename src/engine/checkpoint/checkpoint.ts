@@ -22,13 +22,11 @@ import {
 import { upTo } from '../../base/up-to.ts'
 import { filesOf, readWhole, writeWhole } from './folder-files.ts'
 import { DiskArrays } from '../../data/disk/disk-arrays.ts'
-
-/** The version of the file format. Other versions are rejected. */
-const checkpointVersion = 1
+import { checkpointFormat } from '../../stored/checkpoint.ts'
+import { headOf, upgraded } from '../../stored/format.ts'
 
 /** The content of `latest.json`. */
 export interface CheckpointManifest {
-  readonly version: number
   readonly step: number
   readonly worldSize: number
   /** The fingerprint of the learning algorithm (`learningHash`). A run with another fingerprint cannot resume from this checkpoint. */
@@ -40,12 +38,12 @@ export interface CheckpointManifest {
 }
 
 /** A manifest before it is published. */
-export type NewManifest = Omit<CheckpointManifest, 'version' | 'files'>
+export type NewManifest = Omit<CheckpointManifest, 'files'>
 
 export type Tensors = Readonly<Record<string, NamedTensor>>
 
 /** The expected type of each field in this version. */
-const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'>, Kind>> = {
+const manifestParts: Readonly<Record<keyof CheckpointManifest, Kind>> = {
   step: kinds.wholeNumber,
   worldSize: kinds.count,
   programHash: kinds.text,
@@ -54,7 +52,6 @@ const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'
   state: kinds.object,
 }
 
-/** Manifests of older versions have no checksum. */
 const manifestChecksum = (content: object): string => digitsOf(checksumOf([Buffer.from(JSON.stringify(content))]))
 
 const create = (dir: string, name: string) => filesOf(dir).create(join(dir, name))
@@ -127,7 +124,7 @@ export function publishCheckpoint(dir: string, manifest: NewManifest): boolean {
   const files = ranks.map((rank) => fileName(manifest.step, rank))
   const present = filesOf(dir).list(dir)
   const isWhole = files.every((name) => present.includes(name))
-  const full: CheckpointManifest = { ...manifest, version: checkpointVersion, files }
+  const full = { ...manifest, ...headOf(checkpointFormat), files }
   const text = JSON.stringify({ ...full, crc32: manifestChecksum(full) }, undefined, 2)
   if (isWhole) writeWhole(dir, 'latest.json', new TextEncoder().encode(`${text}\n`))
   removeOthers(dir, isWhole ? files : undefined)
@@ -170,16 +167,12 @@ export function readManifest(dir: string): CheckpointManifest {
     new CheckpointError(`checkpoint: ${path} is damaged — ${what} (use a complete copy, or start a new run)`, { path })
   const manifest = objectIn(bytes.toString())
   if (manifest === undefined) throw damaged('it describes no checkpoint')
-  if (manifest.version !== checkpointVersion) {
-    throw new CheckpointError(
-      `checkpoint: ${path} has format version ${manifest.version} — expected ${checkpointVersion} (resume with the version of tutti that wrote it)`,
-    )
-  }
+  const { crc32, ...content } = manifest
+  const current = upgraded<CheckpointManifest>(checkpointFormat, content, path)
   for (const [name, { expected, fits }] of Object.entries(manifestParts))
     if (!fits(manifest[name])) throw damaged(`expected ${expected} as ${name}`)
-  const { crc32, ...content } = manifest
   if (crc32 !== undefined && crc32 !== manifestChecksum(content)) throw damaged(changedBytes)
-  return content as unknown as CheckpointManifest
+  return current
 }
 
 /** The error for a run whose fingerprint `got` is not that of the checkpoint in `dir`. @param writer - Describes what wrote it */

@@ -39,6 +39,10 @@ export interface JobBase extends JobRows {
   readonly seed: number
   readonly program: Program
   readonly programHash: string
+  /** The fingerprint that a checkpoint gets, and must have to be resumed. */
+  readonly learns: string
+  /** Another fingerprint that the resumed checkpoint may have, such as that for the workers that wrote it. */
+  readonly resumedHash?: string
   readonly checkpoint?: CheckpointSpec
 }
 
@@ -92,10 +96,6 @@ export interface TrainSettings {
 /** A network to train. The short forms in its Program have been expanded. */
 export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly kind: 'train'
-  /** The fingerprint that a checkpoint must have to be resumed (see `learningHash`). */
-  readonly learns: string
-  /** The same fingerprint with the number of workers that wrote the checkpoint. */
-  readonly formerLearns?: string
   /** The number of workers for which the system scaled the batch size and the learning rate. */
   readonly recipeWorkers?: number
   /** Floating-point operations of the forward and backward pass, per row. */
@@ -166,10 +166,6 @@ export type CodeReference =
 /** The job of a system with roles. */
 export interface RoleJob extends Omit<JobBase, 'program'> {
   readonly kind: 'roles'
-  /** The fingerprint that a checkpoint must have to be resumed (default: `programHash`). */
-  readonly learns?: string
-  /** Other fingerprints that earlier versions gave the same run. */
-  readonly formerHashes?: readonly string[]
   /** Plain data that the driver needs to resume the run. Each checkpoint has it in its `state`. */
   readonly remembered?: Readonly<Record<string, unknown>>
   /** Whether the limits of memory leave room for arrays that only save time. Each host also checks its own memory. */

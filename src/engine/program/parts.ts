@@ -27,7 +27,7 @@ export interface BuildContext {
   readonly evaluateEvery: number
   /** The steps that a resumed run has already taken (default: 0). */
   readonly firstStep?: number
-  /** The fingerprint in the checkpoint of a resumed run. With it, a corrected system can finish an old run as it began. */
+  /** The fingerprint in the checkpoint of a resumed run. With it, a system can tell which of its Programs has written the state. */
   readonly resumedHash?: string | undefined
   /** Parameter names in the order in which the backward pass finishes them, and their sizes in elements. */
   readonly backwardOrder: readonly string[]

@@ -1,12 +1,12 @@
 /** Finds past runs, also unfinished and damaged ones, and tells how they differ. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { DriverFolder } from './driver-folder.ts'
 import { readLock } from './folder-lock.ts'
-import { anySteps, type MetricRow, type RunConfig, type RunSummary, recordVersion, type Score } from './record.ts'
+import { anySteps, type MetricRow, type RunConfig, type RunSummary, type Score } from './record.ts'
 import { readConfig, readMetrics, readSummary } from './run-folder.ts'
 import { scoreOfRun } from './run-score.ts'
 
@@ -49,7 +49,7 @@ function fitIn(dir: string): RecordedFit | undefined {
 export const isRunFolder = (dir: string): boolean =>
   existsSync(join(dir, 'metrics.jsonl')) || readConfig(dir)?.recordVersion !== undefined || hasOnlyModel(dir)
 
-/** Some estimators write no record, and the forecasts of tutti 0.4.0 have none. */
+/** Some estimators write no record. */
 const hasOnlyModel = (dir: string): boolean => !existsSync(join(dir, 'config.json')) && descriptionIn(dir) !== undefined
 
 const descriptionIn = (dir: string) => ['leaderboard.json', 'profile.json'].map((name) => join(dir, name)).find((path) => existsSync(path))
@@ -81,7 +81,7 @@ function describeRun(dir: string): ListedRun {
   if (hasOnlyModel(dir)) return { dir, status: 'done', startedAt: statSync(descriptionIn(dir)!).mtime.toISOString() }
   try {
     const [config, summary] = [readConfig(dir), readSummary(dir)]
-    if (config?.recordVersion !== recordVersion || typeof config.system !== 'string') return damaged('config.json')
+    if (config?.recordVersion === undefined || typeof config.system !== 'string') return damaged('config.json')
     if (summary?.status === undefined && existsSync(join(dir, 'summary.json'))) return damaged('summary.json')
     const metrics: readonly MetricRow[] = summary?.score ? [] : readMetrics(dir)
     // A fit has more to do after its record has ended.
@@ -94,7 +94,8 @@ function describeRun(dir: string): ListedRun {
     const { steps = metrics.at(-1)?.step ?? 0, trainSeconds = metrics.at(-1)?.time ?? 0 } = summary ?? {}
     const { system, workload, workers, startedAt } = config
     return { dir, status, system, estimator: fitIn(dir)?.flags.estimator, workload, workers, steps, score, trainSeconds, startedAt }
-  } catch {
+  } catch (error) {
+    if (error instanceof TuttiError && 'got' in error.details) return { dir, status: 'damaged', reason: error.message }
     return damaged('the record')
   }
 }
@@ -124,7 +125,7 @@ const namingFlags = (flags: object): object =>
   Object.fromEntries(Object.entries(flags).filter(([name]) => /^(data|query|target|model|estimator|adapt|freeze|split|ignore)$/.test(name)))
 
 function optionsOfFit({ flags: { set, systemSet, ...flags }, fingerprint }: RecordedFit, dir: string): object {
-  const shaping = Object.entries(flags).filter(([name]) => !/^(out|save|force|json|quiet|resume|resumeOrStart|isUntyped)$/.test(name))
+  const shaping = Object.entries(flags).filter(([name]) => !/^(out|save|force|json|quiet|resume|resumeOrStart)$/.test(name))
   return {
     ...Object.fromEntries(shaping),
     ...{ set: Object.fromEntries(set ?? []), systemSet: Object.fromEntries(systemSet ?? []), dataHash: fingerprint.slice(0, 12) },

@@ -7,12 +7,11 @@ import type { ErrorJSON } from '../../base/errors.ts'
 import type { LinkTraffic } from '../../fabric/communicator.ts'
 import type { FabricName } from '../../fabric/launch.ts'
 import type { StageTime } from '../../base/stage-clock.ts'
-
-/** The version of the file format. Readers reject any other version. */
-export const recordVersion = 1
+import type { RowRules } from '../../data/row-rules.ts'
 
 /** The configuration of a run: workload, system, fabric, workers, seed, and the effective value of every option. */
 export interface RunConfig {
+  readonly format: string
   readonly recordVersion: number
   readonly id: string
   readonly system: string
@@ -36,10 +35,12 @@ export interface RunConfig {
   readonly options: Readonly<Record<string, unknown>>
   readonly programHash: string
   readonly dataHash: string
-  /** SHA-256 of the training and test rows before preprocessing; a resumed run compares it. Absent without rows and in older records. */
+  /** SHA-256 of the training and test rows before preprocessing; a resumed run compares it. Absent without rows. */
   readonly givenHash?: string
-  /** The version of the automatic preprocessing, which a resumed run keeps (default: 1). */
-  readonly preparationVersion?: number
+  /** How the rows were read and prepared. A resumed run keeps these rules. */
+  readonly rowRules?: RowRules
+  /** What the workload gave to a network, before the user's options. A resumed run keeps it. */
+  readonly recipe?: object
   /** The main metric (`accuracy`, `inertia`, `relativeError`, `rmse`), and whether higher or lower is better. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
   readonly preflight: Preflight

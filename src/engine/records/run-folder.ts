@@ -8,9 +8,11 @@ import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { emptyEventFiles, EventFile, eventFilesIn } from './event-file.ts'
-import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary, type Score } from './record.ts'
+import type { MetricRow, RunConfig, RunRecord, RunSummary, Score } from './record.ts'
 import { isTemporary, makeFolder, replaceFile, writeGuards } from '../../base/files/replace-file.ts'
 import type { StageTime } from '../../base/stage-clock.ts'
+import { upgraded } from '../../stored/format.ts'
+import { recordFormat } from '../../stored/record.ts'
 
 /** The files of a record. metrics.jsonl has one row per line. */
 const files = {
@@ -241,14 +243,8 @@ export function readRun(dir: string): RunRecord {
     return value as T
   }
   const config = json<RunConfig>(files.config, (value) => value.recordVersion !== undefined)
-  if (config.recordVersion !== recordVersion) {
-    throw new DataError(
-      `run: ${dir} has record version ${config.recordVersion} — expected ${recordVersion} (read it with the version of tutti that wrote it)`,
-      { dir },
-    )
-  }
   return {
-    config,
+    config: upgraded(recordFormat, config, join(dir, files.config)),
     summary: json<RunSummary>(files.summary, ({ status }) => status !== undefined),
     metrics: readMetrics(dir),
     ranks: json(files.ranks, Array.isArray),
@@ -278,9 +274,13 @@ export function readMetrics(dir: string): MetricRow[] {
   })
 }
 
-/** The configuration of a run that has begun; undefined if the file is missing or damaged. */
+/** The configuration of a run that has begun; undefined if the file is missing or damaged. @throws {DataError} if it is newer */
 export function readConfig(dir: string): RunConfig | undefined {
-  return objectAt(join(dir, files.config)) as RunConfig | undefined
+  const config = objectAt(join(dir, files.config))
+  // Another program may have a file of this name.
+  return config?.['recordVersion'] === undefined
+    ? (config as RunConfig | undefined)
+    : upgraded(recordFormat, config, join(dir, files.config))
 }
 
 /** Whether the config.json of a folder has the settings of another program. */

@@ -249,7 +249,7 @@ const workersOf = ({ hasCompanion }: RoleJob, ranks: number): number => ranks - 
 function manifestOf(job: RoleJob, step: number, worldSize: number, status: RunStatus): NewManifest {
   const savers = job.hasCompanion && { ranks: upTo(worldSize) }
   const state = { seed: job.seed, ...status, ...savers, ...job.remembered, userFiles: userFilesOf(job) }
-  return { step, worldSize: workersOf(job, worldSize), programHash: job.learns ?? job.programHash, perRank: false, state }
+  return { step, worldSize: workersOf(job, worldSize), programHash: job.learns, perRank: false, state }
 }
 
 /** Saves the copy of this process after a worker or the driver was lost. It runs on the control thread. */
@@ -264,9 +264,8 @@ export async function rescueRoles(job: RoleJob, process: LostProcess): Promise<v
 
 function checkFits(saved: CheckpointManifest, job: RoleJob, code: RoleCode, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
-  const hash = job.learns ?? job.programHash
-  if (saved.programHash !== hash && !job.formerHashes?.includes(saved.programHash))
-    throw otherLearning(saved, hash, dir, 'another system, or with other options or columns', 'use those that wrote it')
+  if (saved.programHash !== job.learns && saved.programHash !== job.resumedHash)
+    throw otherLearning(saved, job.learns, dir, 'another system, or with other options or columns', 'use those that wrote it')
   if (saved.state.seed !== job.seed)
     throw refuse('seed', saved.state.seed, job.seed, 'use the same seed, so that the random numbers continue')
   if (saved.perRank && saved.worldSize !== worldSize && code.stateFrom === undefined)

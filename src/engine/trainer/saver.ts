@@ -343,7 +343,7 @@ function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, {
   if (clocks?.length !== worldSize) return Array.from({ length: worldSize }, () => saved.step)
   // A retired rank had taken all steps of its run, but this run may have more. The first release also wrote retired clocks as negative
   // numbers.
-  const ended = (saved.state.steps as number | undefined) ?? saved.step
+  const ended = saved.state.steps as number
   const own = Array.from(clocks, (clock) => Math.min(clock === retired || clock < 0 ? ended : clock, steps))
   // Turns begin at one step for all ranks. The clocks differ if tutti 0.4 or earlier wrote them.
   if (program.store?.turns) return own.fill(Math.floor(sumOf(own) / worldSize))
@@ -369,6 +369,6 @@ function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void 
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')
   }
-  if (saved.programHash !== job.learns && saved.programHash !== job.formerLearns)
+  if (saved.programHash !== job.learns && saved.programHash !== job.resumedHash)
     throw otherLearning(saved, job.learns, dir, 'a Program that learns differently', 'use the system and the options that wrote it')
 }

@@ -7,7 +7,7 @@ import { type AnyEstimator, estimators } from '../table.ts'
 import { recipeOf } from '../recipe.ts'
 import type { Recipe } from '../../systems/shared/recipe.ts'
 import { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
-import { preparationSteps } from '../../data/preprocessing/legacy-preparation.ts'
+import { preparationSteps } from '../../data/preprocessing/plain-preparation.ts'
 
 /** Converts a point in the space of a family to a model, and the input that it needs. */
 export function describeMember(

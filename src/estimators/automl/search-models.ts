@@ -90,7 +90,7 @@ export interface Found extends Omit<SearchOutcome, 'score'>, Search {
   /** The number of rows that the search used. */
   readonly rows: number
   readonly seconds: number
-  /** The first step if the columns keep their positions, or if an earlier version has started the search. */
+  /** The first step if the columns keep their positions, or if the plan names no other. */
   readonly encoder: ColumnTransformer | undefined
   readonly run: FitRun
 }
@@ -110,7 +110,7 @@ const mpiStartSeconds = 1.5
 
 /** The decisions before a search. They depend on the machine, so a resumed search gets those of its first part. */
 export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive' | 'large'> {
-  /** Present if the workers preprocess the folds. The plans of earlier versions lack it, and those for rows that are no table. */
+  /** Present if the workers preprocess the folds. A plan for rows that are no table lacks it. */
   readonly cacheBytes?: number
   /** Whether options refer to the positions of the columns, so that all folds need the same ones. */
   readonly fixesColumns?: boolean

@@ -9,6 +9,7 @@ import { linksPlace } from './links-place.ts'
 import { nearbyNodes } from './nearby-nodes.ts'
 import { pairFeatures } from './pair-features.ts'
 import { scoreLinks } from './score-links.ts'
+import { usualRowRules } from '../../data/row-rules.ts'
 
 it('the scores equal those of scikit-learn', () => {
   const { labels, scores, model } = JSON.parse(readFileSync('tests/golden/orders.json', 'utf8')).links
@@ -39,7 +40,7 @@ it('held-out edges reach no features, even if the file lists both directions', a
   expect(filterPairs(hidden, (a, b) => rest.has(a, b) || rest.has(b, a))).toHaveLength(0)
   const scored = scoredPairs(whole, hidden, 1).pairs
   expect(filterPairs(scored, (a, b) => whole.has(a, b))).toEqual(hidden)
-  const { train, test } = linksPlace(table, {}).divide(false)
+  const { train, test } = linksPlace(table, {}).divide(usualRowRules)
   expect(train.hash).toBe(trainingRows('edges', rest, 1).hash)
   expect(test!.features.values).toEqual(pairFeatures(rest, scored))
 })

@@ -7,6 +7,7 @@ import { ranksWithin } from '../../data/rows/queries.ts'
 import { take } from '../../data/rows/take.ts'
 import { rankingPlace } from './ranking-place.ts'
 import { scoreRanking } from './score-ranking.ts'
+import { usualRowRules } from '../../data/row-rules.ts'
 
 const golden = JSON.parse(readFileSync('tests/golden/orders.json', 'utf8')).ranking
 const { grades, scores } = golden as Record<string, number[][]>
@@ -40,7 +41,7 @@ it('ranks unsorted queries, and keeps the order of ties', () => {
 
 it('keeps each query on one side of the hold-out and of every fold', () => {
   const records = Array.from({ length: 200 }, (_, row) => ({ query: `q${row % 20}`, copy: row % 20, grade: row % 3 }))
-  const parts = rankingPlace(fromRecords(records, { target: 'grade' }), { within: 'query' }).divide(false)
+  const parts = rankingPlace(fromRecords(records, { target: 'grade' }), { within: 'query' }).divide(usualRowRules)
   const count = (rows: Dataset): number => new Set(rows.features.values).size
   expect(parts.train.featureNames).toEqual(['copy'])
   expect([count(parts.train), count(parts.test!)]).toEqual([16, 4])

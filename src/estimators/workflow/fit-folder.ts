@@ -9,7 +9,7 @@ import { namesInFile } from '../../data/preprocessing/table.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 import { readConfig, RunFolder } from '../../engine/records/run-folder.ts'
 import { withoutLogin } from '../../fabric/broker/broker-url.ts'
-import { olderReading } from '../../run/launch/same-rows.ts'
+import { readingAdvice } from '../../run/launch/same-rows.ts'
 import { notesOf, type RunEvent } from '../../run/options/events.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
 import type { SearchPlan } from '../automl/search-models.ts'
@@ -19,12 +19,15 @@ import { importanceChart } from '../trust/report/findings.ts'
 import { reportPage } from '../trust/report/page.ts'
 import { recordedScore } from '../trust/held-out-scores.ts'
 import { describeRows } from './describe-rows.ts'
-import { type FitState, fitStateFile, hasCheckpoint, isLegacyFit, readFitState } from './fit-state.ts'
+import { type FitState, fitStateFile, hasCheckpoint, readFitState, rulesOfFit } from './fit-state.ts'
 import { FittedFile } from './fitted-file.ts'
 import type { CompleteModel, Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import type { StageTime } from '../../base/stage-clock.ts'
 import { withTimes } from '../trust/report/times.ts'
 import { recordedOrder } from '../trust/order-scores.ts'
+import type { RowRules } from '../../data/row-rules.ts'
+import { fitFormat } from '../../stored/fit.ts'
+import { headOf } from '../../stored/format.ts'
 
 /** The files of a finished workflow. A path is undefined if its file could not be written. */
 export interface FitFiles {
@@ -46,8 +49,7 @@ export class FitFolder {
   /** The options for the run whose record the folder gets. */
   readonly record: RecordOptions
   readonly file: FittedFile
-  /** Whether the workflow resumes a fit of tutti 0.3.0. */
-  readonly isLegacy: boolean
+  readonly rowRules: RowRules
   readonly #dir: string
   readonly #table: Dataset
   readonly #options: WorkflowOptions
@@ -73,12 +75,12 @@ export class FitFolder {
     this.#files = { model: this.file, pictures: [] }
     const has = (name: string): boolean => resume !== undefined && existsSync(join(resume, name))
     const isStopped = has(fitStateFile)
-    // Version 0.3 left the checkpoint of a finished search, and a script may have saved its model beside it.
+    // A search may resume from its checkpoint alone, even if a script has saved a model beside it.
     const hasFinished = !isStopped && has(modelFile) && (options.estimator !== undefined || !hasCheckpoint(resume!))
     if (hasFinished)
       listener.onNote(`resume: the fit in ${resume} has finished, so a new one starts (load its model instead, to save time)`)
     this.#isOwn = resume !== undefined && !hasFinished && resolve(resume) === resolve(dir)
-    this.isLegacy = !hasFinished && isLegacyFit(resume)
+    this.rowRules = rulesOfFit(hasFinished ? undefined : resume)
     const startsAgain = resume === undefined || hasFinished || (isStopped && !hasCheckpoint(resume))
     this.record = startsAgain ? { out: dir, overwrite: overwrite || this.#isOwn } : { out: dir, overwrite, resume }
   }
@@ -103,13 +105,13 @@ export class FitFolder {
     const changed = !hasFingerprint(this.#table, fitted.rows) ? 'rows' : script && script !== this.#script() ? 'options' : undefined
     if (changed === undefined) return { path: this.file.path, seconds: fitted.seconds }
     const what = changed === 'rows' ? 'the data has' : 'the options have'
-    const advice = changed === 'rows' ? olderReading(this.#dir) : ''
+    const advice = changed === 'rows' ? readingAdvice(this.rowRules) : ''
     throw new CheckpointError(
       `resume: ${what} changed since ${this.#dir} was written — expected the same ${changed}, got others (start a new fit${advice})`,
     )
   }
 
-  /** The plan of the search that is resumed, or else a new one. Searches of version 0.3 had an empty plan. */
+  /** The plan of the search that is resumed, or else a new one. A checkpoint without a plan has the empty one. */
   searchPlan(create: () => SearchPlan): SearchPlan {
     const { resume } = this.record
     this.#plan = resume !== undefined && hasCheckpoint(resume) ? (readFitState(resume)?.plan ?? {}) : create()
@@ -208,8 +210,8 @@ export class FitFolder {
   /** A full disk is not reported here, because saving the model reports it. */
   #saveState(fitted: FitState['fitted']): void {
     const { flags } = this.#options
-    const state: FitState = { ...(flags ? { flags } : { script: this.#script() }), isLegacy: this.isLegacy, plan: this.#plan, fitted }
-    const text = `${JSON.stringify(state, undefined, 2)}\n`
+    const state: FitState = { ...(flags ? { flags } : { script: this.#script() }), rowRules: this.rowRules, plan: this.#plan, fitted }
+    const text = `${JSON.stringify({ ...headOf(fitFormat), ...state }, undefined, 2)}\n`
     writeFailure(() => replaceFile(join(this.#dir, fitStateFile), new TextEncoder().encode(text)))
   }
 

@@ -1,4 +1,4 @@
-import { resumesLegacyPreparation } from '../../run/launch/same-rows.ts'
+import { rowRulesOf } from '../../run/launch/same-rows.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { giveBackMemory } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
@@ -36,7 +36,7 @@ export async function fitOne(
   const { train, all, weights } = parts
   const how: FitOptions = others
   const preparation =
-    embedded || resumesLegacyPreparation(how.resume) ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
+    embedded || rowRulesOf(how.resume).preparation === 'plain' ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])
   const earlier = folder?.earlierFit()
   await listener.onStage?.({ name: 'fit', rows: train.rows, refitRows: refits ? all.rows : undefined })

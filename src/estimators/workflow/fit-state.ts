@@ -2,14 +2,17 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { objectIn } from '../../base/files/object-in.ts'
 import type { SearchPlan } from '../automl/search-models.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
+import { rowRulesOf } from '../../run/launch/same-rows.ts'
+import { fitFormat } from '../../stored/fit.ts'
+import { upgraded } from '../../stored/format.ts'
 
 /** The file in a run folder that lets a workflow resume. It is removed when the workflow has finished. */
 export const fitStateFile = 'fit.json'
 
 /** The progress of an unfinished workflow. */
 export interface FitState {
-  /** See {@link isLegacyFit}. The files of tutti 0.3.0 lack this field. */
-  readonly isLegacy?: boolean
+  readonly rowRules: RowRules
   /** The flags, if `tutti fit` started it. */
   readonly flags?: object
   /** The options as JSON, if `autofit` started it. */
@@ -22,14 +25,14 @@ export interface FitState {
 /** Undefined if the file is missing or damaged. */
 export function readFitState(dir: string): FitState | undefined {
   const path = join(dir, fitStateFile)
-  return existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
+  const state = existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
+  return state && upgraded(fitFormat, state, path)
 }
 
-/** Whether tutti 0.3.0 started the unfinished fit in a folder. The rest of that fit needs the embeddings of that version. */
-export function isLegacyFit(dir: string | undefined): boolean {
-  if (dir === undefined) return false
-  const state = readFitState(dir)
-  return state?.isLegacy ?? (state !== undefined || hasCheckpoint(dir))
+/** The rules for the rows of a fit that resumes this folder. Some estimators write no record, so the state has them too. */
+export function rulesOfFit(dir: string | undefined): RowRules {
+  if (dir === undefined) return usualRowRules
+  return readFitState(dir)?.rowRules ?? (hasCheckpoint(dir) ? rowRulesOf(dir) : usualRowRules)
 }
 
 /** Whether a run can resume from this folder. */

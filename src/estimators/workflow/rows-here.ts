@@ -26,9 +26,9 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
   return {
     table,
     task,
-    divide(isLegacy) {
+    divide({ findsSerialNumbers }) {
       const heldOut = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
-      return isLegacy || task === 'nothing' ? heldOut : withSerialNumbers(heldOut)
+      return findsSerialNumbers && task !== 'nothing' ? withSerialNumbers(heldOut) : heldOut
     },
     async fit(workflow, given) {
       const { embedded, encoder } = await settleColumns(workflow, options)
@@ -49,12 +49,12 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
 /** Tells the listener how the columns are used, and embeds those of free text. */
 async function settleColumns({ parts, refits, folder, listener, clock }: Workflow, options: WorkflowOptions) {
   const { embed, embedColumns, signal } = options
-  const isLegacy = folder?.isLegacy === true
+  const isBasic = folder?.rowRules.hasBasicEncoder === true
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
-  const embedded = chosen && { ...chosen, isLegacy }
+  const embedded = chosen && { ...chosen, isBasic }
   const serials = noteSerialNumbers(refits ? parts.all : parts.train, (text) => listener.onNote(text))
   listener.onColumns?.(parts.all, [...serials, ...(embedded?.columns ?? [])])
-  const encoder = embedded && Encoder.of(embedded.model, { isLegacy })
+  const encoder = embedded && Encoder.of(embedded.model, { isBasic })
   if (encoder) {
     clock.enter('embed')
     await listener.onStage?.({ name: 'embed' })

@@ -4,6 +4,7 @@ import { FitFolder } from './fit-folder.ts'
 import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { StageClock } from '../../base/stage-clock.ts'
 import type { Pipeline } from '../pipeline.ts'
+import { usualRowRules } from '../../data/row-rules.ts'
 
 /** The work of one kind of fit, such as a table or time series. */
 interface Stages<Candidate, Judged, Model> {
@@ -52,7 +53,7 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   clock.enter('hold out')
   const dir = out ?? resume
   const folder = dir === undefined ? undefined : new FitFolder(dir, table, options, listener)
-  const parts = place.divide(folder?.isLegacy === true)
+  const parts = place.divide(folder?.rowRules ?? usualRowRules)
   await using early = new EarlyRefit()
   const complete = (pipeline: Pipeline, part: 'train' | 'all' = 'train') => place.complete?.(pipeline, part) ?? pipeline
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.

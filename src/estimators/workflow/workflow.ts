@@ -11,6 +11,7 @@ import type { FitFiles, FitFolder } from './fit-folder.ts'
 import type { Judgement } from './judge.ts'
 import type { StageClock, StageTime } from '../../base/stage-clock.ts'
 import type { DeviceChoice } from '../../nn/device-choice.ts'
+import type { RowRules } from '../../data/row-rules.ts'
 
 /**
  * Options of `autofit`. In a search, `workers` is the number of trials that run at once (default: one per core).
@@ -68,8 +69,7 @@ export interface RowPlace {
   /** Identifies the rows, so that a workflow resumes only with the same ones. The stages never read its values. */
   readonly table: Dataset
   readonly task: Task
-  /** @param isLegacy - Whether the workflow resumes a fit of tutti 0.3.0 */
-  divide(isLegacy: boolean): HeldOut
+  divide(rules: RowRules): HeldOut
   fit(workflow: Workflow, how: AutofitOptions): Promise<Candidate>
   judge(workflow: Workflow, candidate: Candidate): Promise<Judgement>
   /** Makes the user's model from a pipeline that was fitted on `part` (default: the pipeline itself). */

@@ -5,7 +5,7 @@ import { packageCommit } from '../../base/files/package-commit.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
-import type { RunRecord } from '../../engine/records/record.ts'
+import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { rankLoss } from '../../engine/records/run-outcome.ts'
 import { summarizeRun } from '../../engine/records/summary.ts'
 import { rewritten } from '../workloads/run.ts'
@@ -67,8 +67,8 @@ export class CaseRunner {
     }
   }
 
-  #kept({ case: one, facts, reach }: PlannedCase): Outcome | undefined {
-    const record = this.#spec.resume ? this.#stored?.find(facts.key) : undefined
+  #kept({ case: one, plan, keyFor, reach }: PlannedCase): Outcome | undefined {
+    const record = this.#spec.resume && keyFor ? this.#stored?.find(plan as RunConfig, keyFor) : undefined
     if (record === undefined || this.#rules.isStale?.(one, record)) return undefined
     if (this.#spec.retryFailed && record.summary.status === 'failed' && !rankLoss(record)?.injected) return undefined
     // The target stops no run, so a resumed comparison may have another one.

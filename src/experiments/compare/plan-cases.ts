@@ -39,6 +39,8 @@ export interface PlannedCase {
   /** The configuration of its run, or the reason why it is skipped. */
   readonly plan: RunConfig | { readonly reason: string; readonly isPostponed?: true }
   readonly facts: ComparisonFacts
+  /** The key of this case if it had another configuration. */
+  readonly keyFor?: (config: RunConfig) => string
   /** The score that it should reach. */
   readonly reach: number | undefined
   /** Workers never keep the code of a user's system, so in its comparisons no system warms up. */
@@ -147,10 +149,13 @@ class CasePlanner {
       const { restarts, memory, timeoutMs, reproducible, train: { costs } = {} } = options
       const others = { ...facts, faults: one.faults, oneOwner: one.oneOwner, restarts, memory, timeoutMs, reproducible, costs, version }
       // A classical run has earlier scores only near its own target.
-      const hash = keyOf(plan, { ...others, ...(workload.kind === 'statistic' && { reach, warmsUp }) }, files as string[])
-      this.#keys.set(hash, (this.#keys.get(hash) ?? 0) + 1)
-      const key = `${hash}-${this.#keys.get(hash)}`
-      return { ...common, options, plan, facts: { key, ...facts }, reach }
+      const hashOf = (config: RunConfig) =>
+        keyOf(config, { ...others, ...(workload.kind === 'statistic' && { reach, warmsUp }) }, files as string[])
+      const hash = hashOf(plan)
+      const count = (this.#keys.get(hash) ?? 0) + 1
+      this.#keys.set(hash, count)
+      const keyFor = (config: RunConfig): string => `${hashOf(config)}-${count}`
+      return { ...common, options, plan, facts: { key: `${hash}-${count}`, ...facts }, keyFor, reach }
     } catch (error) {
       const isUnfit = error instanceof ConfigError && error.details['unfitWorkers'] !== undefined
       if (!(error instanceof TuttiError) || error instanceof AbortError || !(isUnfit || isLenient)) throw error

@@ -6,6 +6,7 @@ import { DataError } from '../../base/errors.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { readConfig, readRun } from '../../engine/records/run-folder.ts'
 import { comparisonFacts } from '../../engine/records/summary.ts'
+import { asFirstConfig } from '../../stored/record.ts'
 
 /**
  * The hash of everything that determines a run.
@@ -25,6 +26,8 @@ export function keyOf(config: RunConfig, others: object, files: readonly string[
 export class StoredRuns {
   readonly #out: string
   readonly #names = new Map<string, string>()
+  /** The `programHash` of the stored runs of each system. */
+  readonly #programs = new Map<string, Set<string>>()
 
   /** @param isResumed - Otherwise the folder counts as empty, so new runs replace those with the same name */
   constructor(out: string, isResumed: boolean) {
@@ -33,13 +36,19 @@ export class StoredRuns {
     for (const { name } of entries.filter((entry) => entry.isDirectory())) {
       const config = readConfig(join(out, name))
       const key = config?.options && comparisonFacts(config).key
-      if (key !== undefined) this.#names.set(key, name)
+      if (key === undefined) continue
+      this.#names.set(key, name)
+      this.#programs.getOrInsertComputed(config!.system, () => new Set()).add(config!.programHash)
     }
   }
 
-  /** The record of a key. Undefined if its run has not ended, or if its files are damaged. */
-  find(key: string): RunRecord | undefined {
-    const name = this.#names.get(key)
+  /** The record of a planned run. Undefined if its run has not ended, or if its files are damaged. */
+  find(plan: RunConfig, keyFor: (config: RunConfig) => string): RunRecord | undefined {
+    const earlier = Array.from(this.#programs.get(plan.system) ?? [], (programHash) => asFirstConfig(plan, programHash) as RunConfig)
+    const name = [plan, ...earlier]
+      .values()
+      .map((config) => this.#names.get(keyFor(config)))
+      .find(Boolean)
     try {
       // Without its scores, a run would count as having missed its target.
       return name !== undefined && existsSync(join(this.#out, name, 'metrics.jsonl')) ? readRun(join(this.#out, name)) : undefined

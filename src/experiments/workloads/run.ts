@@ -41,6 +41,8 @@ import { checkHostsOf, expectedWorkers } from '../../run/launch/check-hosts-of.t
 import { present } from '../../base/present.ts'
 import { watchValues } from '../../nn/inference/unseen-values.ts'
 import { scoringDevice } from './scoring-device.ts'
+import { pick } from '../../engine/records/pick.ts'
+import type { JobOptions } from '../../run/launch/job-planner.ts'
 
 export type { WorkloadOptions }
 
@@ -138,7 +140,9 @@ export async function runWhole(
   const dataset = data ?? (await loadFor(workload, options, run))
   const named = { ...run, workload: workload.id }
   if (workload.kind === 'deep') {
-    const { model, ...record } = await runTraining(trainSpec(workload, options, dataset), named)
+    const spec = trainSpec(workload, options, dataset)
+    const recorded: JobOptions = { ...named, recipe: recipeOfRun(workload, spec.system!, spec.resume) }
+    const { model, ...record } = await runTraining(spec, recorded)
     const shapes = new Map(model.model.parameters.map(({ name, shape }) => [name, shape]))
     const learned = Object.entries(model.values).map(([name, values]) => [name, { shape: shapes.get(name) ?? [values.length], values }])
     return { ...record, learned: Object.fromEntries(learned) as WholeRun['learned'], ofRows: {} }
@@ -195,19 +199,27 @@ function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Datase
   return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), expectedWorkers(spec) ?? 1).globalBatchSize
 }
 
-/** Raises the epochs of a workload to the `leastEpochs` of a system, unless the run resumes one that began without them. */
-function defaultEpochs(epochs: number, system: string | AnySystem, { resume }: Pick<TrainSpec, 'resume'>): number {
+/** What a network's workload decides, unless the user does. The record stores it. */
+function recipeOfRun({ recipe, epochs }: DeepWorkload | OwnWorkload, system: string | AnySystem, resume: string | undefined) {
   const least = system === automatic ? 0 : (findSystem(system).leastEpochs ?? 0)
-  if (least <= epochs) return epochs
-  return resume !== undefined && readConfig(resume)?.preflight.steps === epochs ? epochs : least
+  const own = { ...pick(recipe, 'optimizer', 'schedule', 'globalBatchSize', 'gradClipNorm'), epochs: Math.max(epochs, least) }
+  return { ...own, ...(resume === undefined ? undefined : readConfig(resume)?.recipe) }
+}
+
+/** A workload with the recipe that a resumed run has stored, so that its defaults may have changed since. */
+export function resumedWorkload<Given extends AnyWorkload>(workload: Given, resume: string | undefined): Given {
+  if (workload.kind !== 'deep') return workload
+  const { epochs: _, ...recipe } = recipeOfRun(workload, automatic, resume)
+  return { ...workload, recipe: { ...workload.recipe, ...recipe } }
 }
 
 /** Converts a workload and its options into the options of `train`. */
 export function trainSpec(workload: DeepWorkload | OwnWorkload, options: WorkloadOptions, data: Dataset): TrainSpec {
   const { rows: _, until, train: overrides, ...spread } = options
-  const { model, recipe } = workload
+  const { resume } = { ...spread, ...overrides }
+  const { model, recipe } = resumedWorkload(workload, resume)
   const system = systemOf(workload, options)
-  const epochs = defaultEpochs(workload.epochs, system, { ...spread, ...overrides })
+  const { epochs } = recipeOfRun(workload, system, resume)
   const { known } = workload as Partial<DeepWorkload>
   const budget = until?.epochs === undefined && until?.steps === undefined ? { epochs, ...until } : until
   const batch = batchOf({ ...spread, ...recipe, ...overrides, system }, data)

@@ -11,7 +11,7 @@ import { defaultModelFor, imageModel, isModelName, ownDefaults, plainModel, work
 import { trainSpec } from './run.ts'
 import { tableWorkload } from './table-workload.ts'
 import { findSystem } from '../../systems/index.ts'
-import { resumesOlderRun } from '../../run/launch/same-rows.ts'
+import { rowRulesOf } from '../../run/launch/same-rows.ts'
 import { olderModel } from '../../run/prepare/older-model.ts'
 import { pairColumns, translatorWorkload } from './translator.ts'
 import type { Model } from '../../nn/model.ts'
@@ -62,8 +62,7 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const rows = most < all.rows ? take(all, most) : all
   const name = typeof model === 'string' ? model : isTrained ? (model.origin?.name ?? model.model.name) : model.name || 'model'
   const id = run.workload ?? workloadName(name, all.name)
-  // A run of tutti 0.4.0 or older knew only running text.
-  const findsNoAnswers = resumesOlderRun(others.resume)
+  const findsNoAnswers = !rowRulesOf(others.resume).findsAnswers
   function workloadOf() {
     if (edges) return nodeWorkload(rows, edges, id, { ...others, model })
     if (isTranslator) return translatorWorkload(rows, pairColumns(rows), id, others)

@@ -13,7 +13,7 @@ import type { PredictorOptions } from '../predictor.ts'
 import { watchValues } from './unseen-values.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
 
-const { source, received, maxTokens, isLegacy, place, port, sent } = workerData as EncoderSetup
+const { source, received, maxTokens, isBasic, place, port, sent } = workerData as EncoderSetup
 thisWorker.place = place
 let encoder: TrainedModel | undefined
 const files = new Map<string, string>()
@@ -29,7 +29,7 @@ async function load(): Promise<TrainedModel> {
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
   const { TrainedModel } = await import('./trained-model.ts')
   const options: PretrainedOptions = { ...(maxTokens && { maxTokens }), onProgress: (progress) => send({ progress }) }
-  const { model, values, table } = await readPretrained(await openFolder(options), options, isLegacy)
+  const { model, values, table } = await readPretrained(await openFolder(options), options, isBasic)
   const loaded = watchValues(new TrainedModel(model, values, table))
   const got = otherKind(loaded)
   if (got === undefined) return loaded

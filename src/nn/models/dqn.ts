@@ -1,7 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireOptions, required } from '../../base/option-checks.ts'
 import { add, concat, dense, mean, mul, relu, reshape, softmax, sub } from '../layers/index.ts'
-import { Model, type ModelJSON, model } from '../model.ts'
+import { Model, model } from '../model.ts'
 import { fans, init, type ParameterSpec } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 import { type StateBody, stateFeatures } from './state-body.ts'
@@ -55,13 +55,6 @@ export function dqn(options: DqnOptions): Model<StateInputs> {
 function asInPyTorch(spec: ParameterSpec, at: number, all: readonly ParameterSpec[]): ParameterSpec {
   const weight = spec.shape.length === 1 ? all[at - 1]! : spec
   return { ...spec, init: init.uniform(1 / Math.sqrt(fans(weight).fanIn)) }
-}
-
-/** The network with the initialisers of tutti 0.3, which the fingerprints of checkpoints still use. Other models stay as they are. */
-export function formerDqn(json: ModelJSON): ModelJSON {
-  if (json.name !== 'dqn') return json
-  const parameters = json.parameters.map((spec) => ({ ...spec, init: spec.shape.length === 1 ? init.zeros() : init.heNormal() }))
-  return { ...json, parameters }
 }
 
 function requireSupport(support: Support): void {

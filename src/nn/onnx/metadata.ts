@@ -63,8 +63,8 @@ export interface TextJSON {
   readonly prompt?: string
   /** Whether a long text loses its start instead of its end. */
   readonly keepsEnd?: boolean
-  /** Whether texts are split and cut as in tutti 0.3.0. */
-  readonly isLegacy?: boolean
+  /** Whether texts are split without the corrections of the library, and cut by their characters. */
+  readonly isBasic?: boolean
   /** The column that had the texts in training. */
   readonly column?: string
   /** Set if the model reads two texts together: the column of the second. */

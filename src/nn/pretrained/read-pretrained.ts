@@ -10,7 +10,7 @@ import { architectures } from './architectures/table.ts'
 import { fromOnnx } from './from-onnx.ts'
 import { headWarning } from './head-warning.ts'
 import { type ModelFolder, openModelFolder } from './hub/model-folder.ts'
-import { legacyFolder } from './legacy-folder.ts'
+import { basicFolder } from './basic-folder.ts'
 import { readSettings, type Settings, useArrays, useOnnx } from './settings.ts'
 import { warnOfUnusedSettings } from './unused-settings.ts'
 import { Weights } from './weights.ts'
@@ -36,12 +36,12 @@ export interface PretrainedFiles extends Weighted {
 
 /**
  * @param from - `hf:NAME` or a folder
- * @param isLegacy - Whether to read a text encoder as tutti 0.3.0 did
+ * @param isBasic - Whether to read a text encoder with only its basic settings
  * @throws {DataError} if a file is missing or damaged, or the architecture is not supported
  */
-export async function readPretrained(from: string | ModelFolder, options: PretrainedOptions, isLegacy = false): Promise<PretrainedFiles> {
+export async function readPretrained(from: string | ModelFolder, options: PretrainedOptions, isBasic = false): Promise<PretrainedFiles> {
   const whole = typeof from === 'string' ? await openModelFolder(from, options) : from
-  const folder = isLegacy ? await legacyFolder(whole) : whole
+  const folder = isBasic ? await basicFolder(whole) : whole
   const { origin } = folder
   const config = await readSettings(folder, 'config.json')
   if (await folder.file('adapter_config.json')) {

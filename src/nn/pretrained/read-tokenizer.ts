@@ -55,7 +55,7 @@ async function readPlainTokenizer({ folder, config }: Pick<Source, 'folder' | 'c
     if (description.added_tokens.some((token) => token.single_word)) settings.warn('tutti does not apply single_word of added tokens')
     const side = settings.get('truncation_side', oneOf('right', 'left'), description.truncation?.direction?.toLowerCase() ?? 'right')
     const tokenizer = withoutVocabulary(description) === before ? json : JSON.stringify(description)
-    const text = { tokenizer, padding, ...(side === 'left' && { keepsEnd: true }), ...(folder.isLegacy && { isLegacy: true }) }
+    const text = { tokenizer, padding, ...(side === 'left' && { keepsEnd: true }), ...(folder.isBasic && { isBasic: true }) }
     const around = tokenizerOf(text, folder.origin.name, description).encode('')
     if (around.length === 2 && !plainClasses.test(ownClass)) requireAround(around, description, settings, named)
     return text

@@ -129,6 +129,6 @@ export const textOrder = ({ padding }: TextJSON): RowOrder => ({ kind: 'bucketed
 
 /** The settings that decide the tokens of a text, without those that a training or the generation of text adds. */
 export function tokenizerSettings(text: Partial<TextJSON> = {}): Partial<TextJSON> {
-  const keys = ['tokenizer', 'padding', 'end', 'prompt', 'keepsEnd', 'isLegacy']
+  const keys = ['tokenizer', 'padding', 'end', 'prompt', 'keepsEnd', 'isBasic']
   return Object.fromEntries(Object.entries(text).filter(([key]) => keys.includes(key)))
 }

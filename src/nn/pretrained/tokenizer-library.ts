@@ -61,11 +61,11 @@ export interface Library {
   decode(ids: number[], options: { readonly skip_special_tokens: boolean; readonly clean_up_tokenization_spaces: boolean }): string
 }
 
-/** @param isLegacy - Whether to leave out the corrections, as tutti 0.3.0 did */
-export function openLibrary(description: Description, isLegacy: boolean): Library {
+/** @param isBasic - Whether to leave out the corrections */
+export function openLibrary(description: Description, isBasic: boolean): Library {
   // Loading the package only here keeps the start of all other programs short.
   const loaded = createRequire(import.meta.url)('@huggingface/tokenizers') as { Tokenizer: new (json: object, config: object) => Library }
-  if (isLegacy) return new loaded.Tokenizer(description, {})
+  if (isBasic) return new loaded.Tokenizer(description, {})
   const library = new loaded.Tokenizer(description, { unk_token: description.model.unk_token })
   correctNormaliser(library.normalizer)
   correctSplitter(library.pre_tokenizer, description.pre_tokenizer)

@@ -32,8 +32,8 @@ function partOf(text: string, length: number, isEnd: boolean): string {
   return border < 0 ? part : part.slice(0, border)
 }
 
-/** The part of a text that tutti 0.3.0 read. */
-const legacyPartOf = (text: string, length: number): string =>
+/** The part of a text that a basic tokenizer reads. */
+const basicPartOf = (text: string, length: number): string =>
   text.trimStart().length > length ? text.replaceAll(/\s{16,}/g, ' ').slice(0, length) : text
 
 interface PairLayout {
@@ -45,7 +45,7 @@ interface PairLayout {
 export class Tokenizer {
   /** The special token for padding, if there is one. */
   readonly padding: number | undefined
-  readonly isLegacy: boolean
+  readonly isBasic: boolean
   /** The tokens that come before and after every text, such as `[CLS]` and `[SEP]`. */
   readonly before: readonly number[]
   readonly #after: readonly number[]
@@ -54,9 +54,9 @@ export class Tokenizer {
   readonly #words: Map<string, readonly number[]> | undefined
   #pairLayout: PairLayout | undefined
 
-  constructor(description: Description, isLegacy: boolean) {
-    this.isLegacy = isLegacy
-    this.#library = openLibrary(description, isLegacy)
+  constructor(description: Description, isBasic: boolean) {
+    this.isBasic = isBasic
+    this.#library = openLibrary(description, isBasic)
     const [own, all] = [this.#ids('a'), this.#library.encode('a', { add_special_tokens: true }).ids]
     const start = all.indexOf(own[0]!)
     this.before = all.slice(0, start)
@@ -70,7 +70,7 @@ export class Tokenizer {
   encode(text: string, maxTokens = Number.POSITIVE_INFINITY, keepsEnd = false): number[] {
     const room = maxTokens - this.before.length - this.#after.length
     const read = (part: string): number[] => (this.#words ? this.#byWord(part, keepsEnd ? Infinity : room, this.#words) : this.#ids(part))
-    if (this.isLegacy) return [...this.before, ...read(legacyPartOf(text, room * charactersPerToken)).slice(0, room), ...this.#after]
+    if (this.isBasic) return [...this.before, ...read(basicPartOf(text, room * charactersPerToken)).slice(0, room), ...this.#after]
     const part = partOf(text, room * charactersPerToken, keepsEnd)
     let own = read(part)
     if (own.length < room && part.length < text.length) {
@@ -161,11 +161,11 @@ const mostRecent = 4
  * @param parsed - The description, if the caller has already parsed it
  * @throws {DataError} if the description cannot be used
  */
-export function tokenizerOf({ tokenizer: json, isLegacy = false }: TextJSON, model = 'the model', parsed?: Description): Tokenizer {
-  const known = recent.find((each) => each.json === json && each.tokenizer.isLegacy === isLegacy)
+export function tokenizerOf({ tokenizer: json, isBasic = false }: TextJSON, model = 'the model', parsed?: Description): Tokenizer {
+  const known = recent.find((each) => each.json === json && each.tokenizer.isBasic === isBasic)
   if (known) return known.tokenizer
   try {
-    const tokenizer = new Tokenizer(parsed ?? (JSON.parse(json) as Description), isLegacy)
+    const tokenizer = new Tokenizer(parsed ?? (JSON.parse(json) as Description), isBasic)
     if (recent.unshift({ json, tokenizer }) > mostRecent) recent.pop()
     return tokenizer
   } catch (cause) {

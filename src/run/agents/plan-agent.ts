@@ -1,20 +1,15 @@
-/** The options of `train` for an agent, and everything that is decided before its workers start. */
-import { isDeepStrictEqual } from 'node:util'
 import { present } from '../../base/present.ts'
-import { readConfig } from '../../engine/records/run-folder.ts'
 import { defaultSystem } from '../../systems/default-system.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { Model } from '../../nn/model.ts'
-import { formerDqn } from '../../nn/models/dqn.ts'
 import type { StateBody } from '../../nn/models/state-body.ts'
 import { type Kind, kinds, required, requireKind, requireOptions } from '../../base/option-checks.ts'
-import { warn } from '../../base/warn.ts'
 import type { AgentInput } from '../../systems/reinforcement/parts/agent.ts'
 import { type AgentForm, acceptsEnvironment, seesImages } from '../../systems/reinforcement/parts/agent-form.ts'
 import { type EnvironmentInfo, type EnvironmentSpec, spacesOf, widthOf } from '../../systems/reinforcement/parts/environment.ts'
 import { resolveOptions, type AnySystem, type RoleSystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
-import { readManifest, readTensors, refusalOf } from '../../engine/checkpoint/checkpoint.ts'
+import { readManifest, refusalOf } from '../../engine/checkpoint/checkpoint.ts'
 import { environmentNamed, type FoundEnvironment } from '../user-code/environment-reference.ts'
 import { defaultSteps, defaultSystemsOf } from './agent-defaults.ts'
 import { planRoles, type RolePlan } from '../plan-roles.ts'
@@ -22,6 +17,7 @@ import { givenWorkers, spreadOf, workersOf } from '../launch/spread.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import { type AgentSystem, agentSystem, fewestWorkers, requireEveryRole, requireFit, systemsWhose } from './check-agent.ts'
+import { resumedOptions } from '../resumed-options.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -88,20 +84,10 @@ export async function planAgent(spec: AgentSpec, options: RunOptions = {}): Prom
   const plan = await planWith(spec, options, found, chosen as RoleSystem, agent)
   const resume = plan.job.checkpoint?.resume
   if (resume === undefined) return plan
-  const { programHash, state, worldSize } = readManifest(resume)
   const spaces = spacesWithBounds(found.environment)
-  if ((state['spaces'] ?? spaces) !== spaces) throw refusalOf(resume)('an environment with', state['spaces'], spaces, 'start a new run')
-  const fits = ({ job }: AgentPlan): boolean => job.programHash === programHash || job.formerHashes?.includes(programHash) === true
-  if (fits(plan)) return plan
-  // Defaults may divide the work among the workers. The checkpoint then has the options for its own number of workers.
-  const asSaved: AgentForm = { ...agent, defaults: (environment, set) => agent.defaults?.(environment, set, worldSize) ?? {} }
-  if (fits(await planWith(spec, options, found, chosen as RoleSystem, asSaved)))
-    return { ...plan, job: { ...plan.job, formerHashes: [programHash] } }
-  for (let form = agent.formerly; form !== undefined; form = form.formerly) {
-    const former = await planWith(spec, options, found, chosen as RoleSystem, form)
-    if (fits(former)) return former
-  }
-  return isFile(found.reference) && state['spaces'] === undefined ? repairedPlan(plan, spec.resume!, resume) : plan
+  const { spaces: saved = spaces } = readManifest(resume).state
+  if (saved !== spaces) throw refusalOf(resume)('an environment with', saved, spaces, 'start a new run')
+  return plan
 }
 
 const isFile = (reference: FoundEnvironment['reference']): boolean => typeof reference === 'object' && 'sha256' in reference
@@ -124,7 +110,8 @@ async function planWith(
   const { steps: maxSteps = defaultSteps, return: target } = spec.until ?? {}
   const set = present(spec.systemOptions ?? {})
   const episodes = spec.evaluationEpisodes !== undefined && agent.episodesOption && { [agent.episodesOption]: spec.evaluationEpisodes }
-  const options = resolveOptions(system, { ...agent.defaults?.(environment, set, workersOf(spec)), ...episodes, ...set })
+  const defaults = { ...agent.defaults?.(environment, set, workersOf(spec)), ...resumedOptions(chosen, spec.resume) }
+  const options = resolveOptions(system, { ...defaults, ...episodes, ...set })
   const workers = givenWorkers(spec) ?? fewestWorkers(system, options)
   requireEveryRole(system, workers, options)
   const model = modelFor(system, environment, options, spec.model)
@@ -133,12 +120,10 @@ async function planWith(
   const input: AgentInput = { environment: reference, model: model.toJSON(), ...players, ...evaluationOf(spec, agent, environment) }
   const recorded = { maxSteps, environment: environment.id, evaluateEvery: input.evaluateEvery }
   const spaces = spacesWithBounds(environment)
-  const hashed = { ...input, model: formerDqn(input.model) }
   const plan = await planRoles(chosen, spec, {
     ...{ spread: spreadOf({ ...spec, workers }, system), options, input, maxSteps, remembered: { spaces } },
     // The user may repair the file before the run resumes.
-    matched: isFile(reference) ? { ...hashed, environment: spaces } : hashed,
-    ...(spec.resume !== undefined && { formerlyMatched: [input, hashed] }),
+    matched: isFile(reference) ? { ...input, environment: spaces } : input,
     ...(target !== undefined && { stopAt: { metric: target, better: 'higher' } }),
     described: {
       workload: workload ?? `${system.id}/${environment.id}`,
@@ -180,31 +165,4 @@ function evaluationOf(spec: AgentSpec, agent: AgentForm, environment: Environmen
     evaluateEvery: spec.evaluateEvery ?? (isLarge ? 250_000 : seesImages(environment) ? 50_000 : (agent.evaluateEvery ?? 10_000)),
     agentEvaluation: { episodes, quickEpisodes, ...(target !== undefined && { target }) },
   }
-}
-
-/**
- * Tutti 0.3.0 put the file of the environment into the fingerprint of a checkpoint. After a repair, its other parts are compared one by one.
- * @returns a plan that accepts the checkpoint of the run in `folder`, if that run had the same system, options and environment id
- * @throws {CheckpointError} if the parameters have other shapes. They are the only record of the spaces in such a checkpoint.
- */
-function repairedPlan(plan: AgentPlan, folder: string, checkpoint: string): AgentPlan {
-  const { job, described, environment, agent } = plan
-  const first = readConfig(folder)
-  if (first?.system !== described.system || first.options['environment'] !== environment.id) return plan
-  const options = JSON.parse(JSON.stringify(job.options)) as typeof job.options
-  if (Object.entries(first.systemOptions).some(([name, value]) => !isDeepStrictEqual(value, options[name]))) return plan
-
-  const manifest = readManifest(checkpoint)
-  const saved = readTensors(checkpoint, manifest, 0)
-  const { parameters } = agent.grownModel?.(environment, saved) ?? plan.model
-  const shapes = new Map(parameters.map(({ name, shape }) => [name, shape]))
-  // The names of all other tensors contain a colon.
-  for (const name of [...shapes.keys(), ...Object.keys(saved).filter((each) => !each.includes(':'))]) {
-    const [before, now] = [saved[name]?.shape, shapes.get(name)].map((shape) => (shape ? `of shape [${shape.join(', ')}]` : 'absent'))
-    if (before !== now) throw refusalOf(checkpoint)(name, before, `it ${now}`, 'keep the observations, the actions and the model')
-  }
-  warn(
-    'resume: the file of the environment has changed since the checkpoint, and the run uses the new one (keep the model and the bounds of the actions, because a checkpoint of 0.3.0 records only shapes)',
-  )
-  return { ...plan, job: { ...job, formerHashes: [manifest.programHash] } }
 }

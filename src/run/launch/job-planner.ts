@@ -31,6 +31,8 @@ export type JobSpec = SpreadOptions & { readonly data?: Dataset; readonly checkp
 
 /** The options of `runJob`. */
 export interface JobOptions extends RunOptions {
+  /** For the record. */
+  readonly recipe?: object
   /** Answers `site.askDriver`. Such a run may never end, so its history has a limited length. */
   readonly answerRank?: (question: unknown) => Promise<unknown>
   /** Sees each event of the workers first, and returns the event to record and pass on. */

@@ -6,12 +6,13 @@ import { present } from '../../base/present.ts'
 import type { Job } from '../../engine/job/job.ts'
 import { machineInfo } from '../../engine/records/machine-info.ts'
 import { pick } from '../../engine/records/pick.ts'
-import { recordVersion, type RunConfig } from '../../engine/records/record.ts'
+import type { RunConfig } from '../../engine/records/record.ts'
 import { withoutLogins } from '../../fabric/broker/broker-url.ts'
 import { mpirunVersion } from '../../fabric/requirements.ts'
 import type { MemoryPlan } from './plan-memory.ts'
 import type { Spread } from './spread.ts'
 import { usesMpi } from '../../fabric/launch.ts'
+import { recordFormat } from '../../stored/record.ts'
 
 /** The names and settings of a run, for its record. */
 export interface Described
@@ -51,7 +52,8 @@ export function runConfig(job: RecordedJob, described: Described, startedAt: Dat
   const stamp = startedAt.toISOString().replace(/[:.]/g, '-').slice(0, 23)
   const memory = machineMemory()
   return {
-    recordVersion,
+    format: recordFormat.kind,
+    recordVersion: recordFormat.version,
     id: `${stamp}-${described.system}-${slugOf(described.workload)}-${spread.fabric}-${spread.workers}-s${job.seed}`,
     ...pick(described, 'system', 'workload', 'origin'),
     ...pick(spread, 'fabric', 'paradigm', 'workers', 'processes', 'threadsPerProcess', 'hosts'),

@@ -13,7 +13,7 @@ import { type RunEvent, tell } from '../options/events.ts'
 import { assembleRecord, inOrder, type Launched } from './assemble-record.ts'
 import type { JobOptions, JobPlan, JobSpec } from './job-planner.ts'
 import { runConfig } from './run-config.ts'
-import { givenHashOf, preparationVersionOf, requireSameRows } from './same-rows.ts'
+import { givenHashOf, requireSameRows, rowRulesOf } from './same-rows.ts'
 import type { RunStatus } from '../../engine/roles/role-saver.ts'
 
 /** The models that are saved in the run folder, by their file names. */
@@ -54,7 +54,8 @@ export class RunRecorder {
     const savesTo = spec.out ?? spec.resume
     const forResume = savesTo !== undefined && {
       ...givenHashOf(spec.data),
-      preparationVersion: preparationVersionOf(spec.resume),
+      rowRules: rowRulesOf(spec.resume),
+      ...(options.recipe && { recipe: options.recipe }),
     }
     this.config = { ...runConfig(job, described, new Date(), { ...installedVersions(), ...mpiVersion }), ...forResume }
     const { metrics, replaced, restarts, ...before } = beforeResume(job, spec)

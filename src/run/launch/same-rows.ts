@@ -4,6 +4,7 @@ import { CheckpointError } from '../../base/errors.ts'
 import type { RunConfig } from '../../engine/records/record.ts'
 import { readConfig } from '../../engine/records/run-folder.ts'
 import type { PartitionSpec } from '../../engine/job/job.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 
 /** The fingerprint of training and test rows before preprocessing, for the configuration of a run. */
 export function givenHashOf(data: Dataset | undefined): Pick<RunConfig, 'givenHash'> {
@@ -20,7 +21,7 @@ export function hasGivenHash(data: Dataset, givenHash = ''): boolean {
 
 /**
  * Checks that a resumed run gets the rows of its first part. Otherwise it might be scored on rows that it was trained on.
- * @param dir - Folder of the first part. Older records have no fingerprint, so they are not checked.
+ * @param dir - Folder of the first part. A record without a fingerprint is not checked.
  * @throws {CheckpointError} if the rows differ
  */
 export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfig, data: Dataset | undefined): void {
@@ -30,16 +31,15 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
   if (data && hasGivenHash(data, first.givenHash)) return
   const [expected, got] = first.rows === rows ? ['the same rows', 'others'] : [`${first.rows} training rows`, rows]
   throw new CheckpointError(
-    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run${olderReading(dir)})`,
+    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run${readingAdvice(rowRulesOf(dir))})`,
     { expected: first.givenHash, got: givenHash },
   )
 }
 
 /** A command repeats the reading of its first part, but a script reads its rows itself. */
-export function olderReading(dir: string): string {
-  return resumesOlderRun(dir)
-    ? '; to read as the older tutti did, set guessTypes: true for Parquet, Arrow or PostgreSQL, and olderDates: true for dates such as 6/15/45 or Jan-24'
-    : ''
+export function readingAdvice({ keepsTypes, dates }: RowRules): string {
+  const options = Object.entries({ ...(!keepsTypes && { guessTypes: true }), ...dates }).map(([name, value]) => `${name}: ${value}`)
+  return options.length === 0 ? '' : `; its rows may need the reader options ${options.join(', ')}`
 }
 
 /** How the first part of a resumed run visited its rows. The second part must do the same to continue an epoch. */
@@ -47,14 +47,7 @@ export function rowOrderOf(resume: string | undefined): { readonly inPasses?: bo
   return (resume === undefined ? undefined : readConfig(resume)?.options) ?? {}
 }
 
-/** The version of the preprocessing of a run: that of its first part, or else the current one. */
-export function preparationVersionOf(resume: string | undefined): number {
-  const first = resume === undefined ? undefined : readConfig(resume)
-  return first ? (first.preparationVersion ?? 1) : 3
+/** The rules of a run for its rows: those of its first part, or else the usual ones. */
+export function rowRulesOf(resume: string | undefined): RowRules {
+  return (resume === undefined ? undefined : readConfig(resume)?.rowRules) ?? usualRowRules
 }
-
-/** Whether the run in this folder began with tutti 0.3.0 or earlier, whose automatic preprocessing gave other columns. */
-export const resumesLegacyPreparation = (resume: string | undefined): boolean => preparationVersionOf(resume) === 1
-
-/** Whether the run in this folder began with tutti 0.4.0 or earlier. Its checkpoint needs the rows and the model of that version. */
-export const resumesOlderRun = (resume: string | undefined): boolean => preparationVersionOf(resume) <= 2

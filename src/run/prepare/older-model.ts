@@ -6,7 +6,7 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { inputType, Model } from '../../nn/model.ts'
 import { olderImports } from '../../nn/older-import.ts'
 import { labelWidth } from '../../nn/own-loss.ts'
-import { resumesOlderRun } from '../launch/same-rows.ts'
+import { rowRulesOf } from '../launch/same-rows.ts'
 import type { TrainSpec } from '../options/spec.ts'
 
 type Options = Partial<Pick<TrainSpec, 'resume' | 'data' | 'loss'>>
@@ -15,7 +15,8 @@ type Options = Partial<Pick<TrainSpec, 'resume' | 'data' | 'loss'>>
 export function olderModel(given: unknown, options: Options): Promise<Model | TrainedModel> | undefined {
   const bare = given instanceof TrainedModel ? given.model : given
   if (!(bare instanceof Model) || !olderImports.has(bare)) return undefined
-  if (!(typeof options.resume === 'string' && resumesOlderRun(options.resume)) && !hasLabelsAsFeatures(bare, options)) return undefined
+  if (!(typeof options.resume === 'string' && !rowRulesOf(options.resume).findsInputs) && !hasLabelsAsFeatures(bare, options))
+    return undefined
   return Promise.resolve(olderImports.get(bare)!()).then(({ model, values }) =>
     given instanceof TrainedModel ? new TrainedModel(model, values, given.table) : model,
   )

@@ -17,10 +17,10 @@ import { shown } from '../../base/option-checks.ts'
 import { alignColumns } from '../../data/preprocessing/align-columns.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { partWidths } from '../../data/preprocessing/fitted.ts'
-import { legacyPreparation } from '../../data/preprocessing/legacy-preparation.ts'
+import { plainPreparation } from '../../data/preprocessing/plain-preparation.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { withoutSplits } from '../../data/preprocessing/passes/unsplit.ts'
-import { resumesLegacyPreparation, resumesOlderRun } from '../launch/same-rows.ts'
+import { rowRulesOf } from '../launch/same-rows.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../nn/inference/model-rows.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
@@ -43,7 +43,7 @@ export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'val
  * @returns the new spec, and what the trained model needs to accept raw rows
  */
 export const preprocess = (spec: TrainSpec): ReturnType<typeof prepareSpec> =>
-  withoutSplits(resumesOlderRun(spec.resume), () => prepareSpec(spec))
+  withoutSplits(!rowRulesOf(spec.resume).fitsOnSplits, () => prepareSpec(spec))
 
 function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
   readonly spec: PreparedSpec
@@ -54,7 +54,8 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
   const learned = given instanceof TrainedModel ? given.table : {}
   const known = learned.preparation
   const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes, origin: learned.origin })
-  const hasAnswers = given instanceof TrainedModel && learnsAnswers(given, all) && !resumesOlderRun(others.resume)
+  const rules = rowRulesOf(others.resume)
+  const hasAnswers = given instanceof TrainedModel && learnsAnswers(given, all) && rules.findsAnswers
   const [raw, validation] = heldOut(all, scored, others.seed, hasAnswers)
   const spec = { ...others, data: raw }
   const { origin, text, image, media } = learned
@@ -75,7 +76,7 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     const { model } = given as TrainedModel
     // The target of a language model may be its answers, which differ between the sets.
     const sets = predictsTokens(model) ? { data: raw, ...(validation && { validation }) } : scoredAlike({ data: raw, validation })
-    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, resumesOlderRun(others.resume))
+    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, rules.findsAnswers)
     const { classes } = tokens.data
     const defaults =
       predictsTokens(model) &&
@@ -103,11 +104,11 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     const widths = partWidths(preparation.fitted)
     return { preparation, rows, model: modelFor(given, spec, rows.data, prepare === 'auto' ? numbersAndWords(widths) : widths) }
   }
-  // A network with a fixed number of inputs was written for the columns of the legacy preprocessing.
-  const isFree = prepare === 'auto' && typeof given === 'function' && !resumesLegacyPreparation(others.resume)
+  // A network with a fixed number of inputs was written for the columns of the plain preprocessing.
+  const isFree = prepare === 'auto' && typeof given === 'function' && rules.preparation === 'automatic'
   const automatic = isFree ? preparedBy(automaticPreparation(raw)) : undefined
   const fits = automatic && inputWidth(automatic.model as Model) === widthOf(automatic.rows.data)
-  const { preparation, rows, model } = fits ? automatic : preparedBy(prepare === 'auto' ? legacyPreparation(raw) : (prepare ?? known!))
+  const { preparation, rows, model } = fits ? automatic : preparedBy(prepare === 'auto' ? plainPreparation(raw) : (prepare ?? known!))
   const { data } = rows
   const { classes } = data
   return {

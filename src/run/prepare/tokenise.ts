@@ -20,16 +20,16 @@ type Sets = Pick<PreparedSpec, 'data' | 'validation'>
 
 /**
  * A language model learns the answers if the rows have some, and otherwise every next token. Any other target of the rows is ignored.
- * @param isLegacy - Whether tutti 0.4.0 or older began the run. It knew only running text
+ * @param findsAnswers - False reads prompts and chats as running text
  * @returns the model and the datasets for the workers, and `text` with the columns that were read
  */
 export function tokenise(
   given: TrainedModel,
   known: TextJSON,
   { data, validation }: Sets,
-  isLegacy: boolean,
+  findsAnswers: boolean,
 ): Sets & { model: TrainedModel; text: TextJSON } {
-  const { text, read } = readerFor(given.model, known, data, isLegacy)
+  const { text, read } = readerFor(given.model, known, data, findsAnswers)
   const [ofData = [], ofTest = [], ofValidation = []] = [data, data.test, validation].map((rows) => rows && read(rows))
   const longest = [ofData, ofTest, ofValidation].flat().reduce((length, { input }) => Math.max(length, input.length), 0)
   const isFixed = text.source !== undefined || !canShorten(given.model)
@@ -56,9 +56,9 @@ interface Reader {
 }
 
 /** Chooses the columns by the training rows. @throws {ConfigError} if they have nothing that the model can learn */
-function readerFor(model: Model, known: TextJSON, data: Dataset, isLegacy: boolean): Reader {
+function readerFor(model: Model, known: TextJSON, data: Dataset, findsAnswers: boolean): Reader {
   const isLanguageModel = predictsTokens(model)
-  const columns = isLanguageModel && !isLegacy ? columnsOfExamples(data, known) : undefined
+  const columns = isLanguageModel && findsAnswers ? columnsOfExamples(data, known) : undefined
   if (columns) {
     const text = answeringText(known, columns, examplesOf(data, columns).some(hasMessages))
     return { text, read: (rows) => exampleRows(model, text, examplesOf(rows, columns), rows.name) }

@@ -46,7 +46,7 @@ import { frozenHashOf, planOnGpu } from './gpu-plan.ts'
 import { defaultPartition, networkRows } from './job-rows.ts'
 import { defaultLoss, preprocessWithLoss } from './objective.ts'
 import type { PreparedSpec } from './preprocess.ts'
-import { resumedOptions } from './resumed-options.ts'
+import { resumedOptions } from '../resumed-options.ts'
 import { warnOfUnshiftedLabels } from './unshifted-labels.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 
@@ -196,7 +196,7 @@ export function recipeOf(
   const scaled = (workers: number): ScaledRecipe => ({ ...given, ...system.recipe?.(given, options as never, workers), workers })
   const saved = system.recipe && resumedManifest(spec)
   if (saved === undefined) return scaled(workers)
-  const first = scaled((saved.state.recipeWorkers as number | undefined) ?? saved.worldSize)
+  const first = scaled(saved.state.recipeWorkers as number)
   // The user may have adapted `globalBatchSize` to the new number of workers.
   return first.globalBatchSize === saved.state.globalBatchSize ? first : scaled(workers)
 }
@@ -207,9 +207,9 @@ function resumedManifest(spec: Pick<TrainSpec, 'resume'>): CheckpointManifest | 
 }
 
 /** The fingerprint of a Program may depend on the workers, as with `easgd`. This is the one for the workers that wrote a checkpoint. */
-function formerLearning({ system, options }: Training, context: BuildContext, { worldSize }: CheckpointManifest) {
+function learningOfSaved({ system, options }: Training, context: BuildContext, { worldSize }: CheckpointManifest) {
   try {
-    return { formerLearns: learningHash(system.build({ ...context, worldSize }, options as never)) }
+    return { resumedHash: learningHash(system.build({ ...context, worldSize }, options as never)) }
   } catch {
     // Another system wrote the checkpoint, and the workers will say so.
     return {}
@@ -286,7 +286,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     program,
     programHash: programHash(built),
     learns: learningHash(built),
-    ...(saved && saved.programHash !== learningHash(built) && formerLearning(training, context, saved)),
+    ...(saved && saved.programHash !== learningHash(built) && learningOfSaved(training, context, saved)),
     flopsPerRow: flopsPerSample(context.graph),
     layout,
     ...(units.length > 1 && { scoringUnits: units }),

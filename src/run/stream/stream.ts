@@ -42,6 +42,7 @@ import { modelFile } from './stream-model.ts'
 import { readingNames, streamChecks, type StreamRun, type StreamSpec, taskNames } from './stream-spec.ts'
 import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 import { checkHostsOf } from '../launch/check-hosts-of.ts'
+import { resumedOptions } from '../resumed-options.ts'
 
 /**
  * Predicts each row of a source and then learns from it, in constant memory. It resolves when the source ends or `signal` is aborted.
@@ -75,7 +76,12 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
   const spec = saved ? resumedSpec({ ...given, ...left }, saved) : given
   const { signal, onEvent, onDrift, window } = spec
   const { system, tasks } = chooseSystem(spec)
-  const systemOptions = resolveOptions(system, { ...spec.systemOptions, ...(onDrift && { onDrift }), ...(window && { window }) })
+  const systemOptions = resolveOptions(system, {
+    ...resumedOptions(system, spec.resume),
+    ...spec.systemOptions,
+    ...(onDrift && { onDrift }),
+    ...(window && { window }),
+  })
   // This only checks the options early. The plan warns of unused `mpirunArgs`.
   spreadOf({ ...spec, mpirunArgs: [] }, system)
   if (spec.source === undefined)
@@ -92,8 +98,8 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
   if (hasOnlyHosts(spec)) await checkHostsOf(spec, signal)
   const closing = new AbortController()
   const from = saved?.place.file && { ...saved.place, file: saved.place.file }
-  const isUntyped = saved && !saved.table.csv?.types
-  await using source = await openSource({ ...spec, source: spec.source, isUntyped }, from, closing.signal)
+  const keepsTypes = !saved || saved.table.csv?.types !== undefined
+  await using source = await openSource({ ...spec, source: spec.source, keepsTypes }, from, closing.signal)
   const note = (message: string): void => onEvent?.({ type: 'note', message: shownText(message) })
   if (from && !source.continues) note(`${source.name} is not the file that was read before, so it is read from its beginning`)
   // Centres and custom systems refer to the columns by position, so they get no further features.

@@ -46,7 +46,7 @@ async function withTable<Result>(
   const path = copy?.path ?? file
   const reader = await findReader(path)
   // A century that depends on the rows could differ between sites and between exports. Months as dates would change the ids of 0.4.0.
-  const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full', olderDates: true }
+  const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full', firstYear: usualFirstYear, findsMonths: false }
   // The rules of 0.4.0 lack this option. Other types would change the ids of their rows, and thus which rows are held out.
   const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
   const table = tableOf(await readFile(path, { ...full, ...guessing, ...options, target: 'none' } as object))
@@ -57,11 +57,11 @@ async function withTable<Result>(
 
 const centuryRule = `a site reads two-digit years as ${usualFirstYear} to ${usualFirstYear + 99}`
 
-/** With `olderDates: false`, the reader may choose another century. */
+/** The rules may name another century. */
 function requireUsualCentury({ columns }: Table): void {
   const odd = columns.find(({ date }) => date && rulesOf(date).firstYear !== usualFirstYear)
   if (!odd) return
-  const fix = 'write its years with four digits, or remove olderDates from the rules'
+  const fix = 'write its years with four digits, or remove firstYear from the rules'
   throw new DataError(shownText(`sites: the column ${odd.name} may need another century, but ${centuryRule} (${fix})`))
 }
 

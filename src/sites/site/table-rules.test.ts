@@ -47,7 +47,7 @@ it.each([undefined, usualReading])('reads dates by the fixed rules of 0.4.0 with
   expect(table.ids).toEqual((await siteWith(long)).table.ids)
   expect(table.columns).toMatchObject([{ date: 'month' }, { words: ['Jan-98', 'Jan-99'] }, {}])
   expect(table.warnings).toEqual([expect.stringContaining('born has dates in 2068; if you mean 1968')])
-  const newer = { read: { ...read, olderDates: false } }
+  const newer = { read: { ...read, findsMonths: true } }
   expect((await siteWith(long, newer)).table.column('month').date).toBe('year')
   await expect(siteWith(short, newer)).rejects.toThrow('born may need another century')
 })

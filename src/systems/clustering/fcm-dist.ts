@@ -72,7 +72,7 @@ export const fcmDist = defineRoleSystem({
     k: option.integer({ default: 8, min: 1, orAuto: true, doc: 'k, number of clusters; auto: the best by the Xie-Beni index' }),
     fuzziness: option.number({ default: 2, min: 1.001, doc: 'm; near 1, each row belongs to a single cluster' }),
     tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no centre moves farther than this' }),
-    maxK: option.later(option.integer({ default: defaultMaxK, min: 2, max: 256, doc: 'largest number of clusters that k=auto tries' })),
+    maxK: option.integer({ default: defaultMaxK, min: 2, max: 256, doc: 'largest number of clusters that k=auto tries' }),
   },
   metric: { name: 'objective', better: 'lower' },
   layOut(shape, allocate) {

@@ -38,7 +38,6 @@ export const diloco = defineSystem({
     outerRate: option.number({ default: 0.7, min: 0, doc: 'γ, learning rate of the outer optimiser' }),
     outerMomentum: option.number({
       default: 0.5,
-      formerDefault: 0.9,
       min: 0,
       max: 0.999,
       doc: 'μ, Nesterov momentum of the outer optimiser',

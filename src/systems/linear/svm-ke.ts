@@ -21,11 +21,11 @@ const sweepOptions = {
   tol: option.number({ default: 1e-3, min: 0, doc: 'stop when the duality gap is below this fraction of the objective' }),
 }
 const kernelOptions = {
-  C: { ...machineOptions.C, needs: 'kernel' },
-  gamma: { ...machineOptions.gamma, needs: 'kernel' },
-  coef0: { ...machineOptions.coef0, needs: 'kernel' },
-  degree: { ...machineOptions.degree, needs: 'kernel' },
-  tolerance: { ...machineOptions.tolerance, needs: 'kernel' },
+  C: machineOptions.C,
+  gamma: machineOptions.gamma,
+  coef0: machineOptions.coef0,
+  degree: machineOptions.degree,
+  tolerance: machineOptions.tolerance,
 }
 
 /**
@@ -85,9 +85,7 @@ export const svmKe = defineRoleSystem({
     ...dualOptions,
     splits: option.integer({ default: 4, min: 1, max: 4096, doc: 'number of splits, which are the map tasks' }),
     ...sweepOptions,
-    kernel: option.later(
-      option.choice(['none', ...kernelNames], { default: 'none', doc: 'kernel function of the local SVMs; none: learn weights' }),
-    ),
+    kernel: option.choice(['none', ...kernelNames], { default: 'none', doc: 'kernel function of the local SVMs; none: learn weights' }),
     ...kernelOptions,
   },
   metric: { name: 'dual objective', better: 'lower' },

@@ -25,8 +25,8 @@ const clients = ['bundle', 'learner', 'actor']
 
 const gorilaOptions = {
   servers: option.integer({ default: 1, min: 1, doc: 'K, workers that each hold a shard of the parameters' }),
-  replay: option.later(option.choice(['local', 'global'], { default: 'local', doc: 'a replay buffer in each bundle, or one for all' })),
-  learners: option.later(option.integer({ default: 1, min: 1, doc: 'with replay=global: workers that compute gradients' })),
+  replay: option.choice(['local', 'global'], { default: 'local', doc: 'a replay buffer in each bundle, or one for all' }),
+  learners: option.integer({ default: 1, min: 1, doc: 'with replay=global: workers that compute gradients' }),
   maxStaleness: option.integer({ default: 20, min: 0, doc: 'a server drops a gradient that is older than this many updates' }),
   outlier: option.number({
     default: 3,
@@ -40,9 +40,9 @@ const gorilaOptions = {
 type Options = OptionValues<typeof gorilaOptions>
 type GorilaSite = Site<WithTarget, Options>
 
-const withDefaultsOfDqn: AgentForm<Options> = {
+const gorilaAgent: AgentForm<Options> = {
   ...valueAgent,
-  defaults: (environment) => imageDefaults(environment, dqnOnImages),
+  defaults: dividedDefaults,
   needs({ servers, replay, learners }): Record<string, number> {
     if (replay === 'global') return { server: servers, replay: 1, learner: learners, actor: 1 }
     if (learners === 1) return { server: servers, bundle: 1 }
@@ -118,7 +118,7 @@ export const gorila = defineRoleSystem({
     'Add servers if the report shows that the bundles wait. If the return stays low with many bundles, lower `capacity`, so that they forget their early steps sooner. With replay=global, add actors if the learners wait, and `learners` if the actors wait.',
   options: gorilaOptions,
   learns: 'action-values',
-  agent: { ...withDefaultsOfDqn, defaults: dividedDefaults, formerly: withDefaultsOfDqn },
+  agent: gorilaAgent,
   outboxBytes: 2 ** 21,
   layOut: ({ options, input }, allocate) => layOutWithTarget(modelOf(input), optimizers[options.optimizer], allocate),
   roleOf(rank, { worldSize, options: { servers, replay, learners } }) {

@@ -55,7 +55,7 @@ const seedOptions = {
     default: 'v-trace',
     doc: 'r2d2: recurrent Q-learning from a replay buffer, for tasks that need memory; it has its own defaults for unroll, clip and learningRate',
   }),
-  servers: option.later(option.integer({ default: 0, min: 0, doc: 'workers that choose actions during updates; 0: the learner chooses' })),
+  servers: option.integer({ default: 0, min: 0, doc: 'workers that choose actions during updates; 0: the learner chooses' }),
   ...vTraceOptions,
   memory: option.integer({ default: 32, min: 0, doc: 'r2d2: recurrent units of the default model; 0: a feed-forward network' }),
   burnIn: option.integer({ default: 4, min: 0, doc: 'r2d2: steps before an unroll that only refresh its stored memory' }),

@@ -21,9 +21,7 @@ const options = {
     min: 0,
     doc: 'number of rows that pass while a split is decided; 0: the stream waits',
   }),
-  buffer: option.later(
-    option.integer({ default: 0, min: 0, doc: 'number of rows that a leaf stores during the delay; it sheds the others' }),
-  ),
+  buffer: option.integer({ default: 0, min: 0, doc: 'number of rows that a leaf stores during the delay; it sheds the others' }),
 }
 type Site = StreamSite<OptionValues<typeof options>>
 

@@ -58,7 +58,7 @@ export const svmDks = defineRoleSystem({
   options: {
     ...machineOptions,
     blockRows: option.integer({ default: 1000, min: 2, doc: 'number of rows in a block of the first stage' }),
-    shareKernel: option.later(option.boolean({ default: false, doc: 'all classes share the blocks and their kernel matrices' })),
+    shareKernel: option.boolean({ default: false, doc: 'all classes share the blocks and their kernel matrices' }),
   },
   roles: {
     *site(site) {

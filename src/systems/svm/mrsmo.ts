@@ -61,9 +61,7 @@ export const svmMrsmo = defineRoleSystem({
   options: {
     ...machineOptions,
     splits: option.integer({ default: 4, min: 1, max: 4096, doc: 'number of splits, which are the map tasks' }),
-    sameSplits: option.later(
-      option.boolean({ default: false, doc: 'all pairs of classes use the same splits, so a mapper reads fewer rows' }),
-    ),
+    sameSplits: option.boolean({ default: false, doc: 'all pairs of classes use the same splits, so a mapper reads fewer rows' }),
     backups,
   },
   roles: {

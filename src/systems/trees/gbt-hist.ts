@@ -93,23 +93,17 @@ export const gbtHist = defineRoleSystem({
       max: 1,
       doc: 'fraction of the rows to sample for each round',
     }),
-    features: option.later(option.number({ default: 1, min: 0.001, max: 1, doc: 'fraction of the features to sample for each split' })),
+    features: option.number({ default: 1, min: 0.001, max: 1, doc: 'fraction of the features to sample for each split' }),
     heldOut: option.number({ default: 0, min: 0, max: 0.9, doc: 'fraction of the rows to hold out for scoring' }),
-    parallel: option.later(
-      option.choice(['rows', 'columns', 'voting'], {
-        default: 'rows',
-        doc: 'workers have different rows, different columns, or different rows and vote on the features whose histograms they sum',
-      }),
-    ),
-    copies: option.later(
-      option.boolean({
-        default: true,
-        doc: 'with parallel rows: every worker may get the bins of a small table, instead of summing histograms',
-      }),
-    ),
-    votes: option.later(
-      option.integer({ default: 20, min: 1, doc: 'k, for voting: number of features that a worker votes for in each leaf' }),
-    ),
+    parallel: option.choice(['rows', 'columns', 'voting'], {
+      default: 'rows',
+      doc: 'workers have different rows, different columns, or different rows and vote on the features whose histograms they sum',
+    }),
+    copies: option.boolean({
+      default: true,
+      doc: 'with parallel rows: every worker may get the bins of a small table, instead of summing histograms',
+    }),
+    votes: option.integer({ default: 20, min: 1, doc: 'k, for voting: number of features that a worker votes for in each leaf' }),
   },
   metric: { name: 'loss', better: 'lower' },
   outboxBytes: 0,

@@ -3,7 +3,7 @@ import { type ClassMemory, layOutClasses, openClasses } from './parts/class-site
 import { committeeFrom, GrowingCommittee, groupShares } from './parts/committee.ts'
 import { Mislabels } from './parts/mislabels.ts'
 import { decodeTrees, encodeTree } from './parts/tree.ts'
-import { defineRoleSystem, option } from '../define.ts'
+import { defineRoleSystem } from '../define.ts'
 import { committeeSystem, depth, learningRate } from './parts/vote-options.ts'
 
 /**
@@ -44,7 +44,7 @@ export const boostLoDist = defineRoleSystem({
   takesWeights: true,
   options: {
     depth,
-    learningRate: option.later(learningRate),
+    learningRate: learningRate,
   },
   metric: { name: 'pseudo-loss', better: 'lower' },
   layOut: (shape, allocate): ClassMemory => layOutClasses(shape, allocate),

@@ -71,7 +71,7 @@ export const boostMrGrid = defineRoleSystem({
     rounds: option.integer({ default: 50, min: 1, doc: 'T, maximum number of stumps per category' }),
     learningRate,
     minDocuments: option.integer({ default: 2, min: 1, doc: 'a term is used only if at least this number of rows have it' }),
-    parallel: option.later(option.choice(['categories', 'terms'], { default: 'categories', doc: 'what the workers divide' })),
+    parallel: option.choice(['categories', 'terms'], { default: 'categories', doc: 'what the workers divide' }),
     backups,
   },
   metric: { name: 'error', better: 'lower' },

@@ -1,5 +1,5 @@
 /** A user's environment that fails or hangs, and its repair. */
-import { cpSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { readRun, train } from '../../../dist/index.js'
@@ -50,28 +50,6 @@ it('resumes with a note after a repair, unless the actions have changed', slow, 
     stderr: expect.stringMatching(/environment has changed/),
   })
   expect(readRun(out).summary.resumedAt).toBeGreaterThan(0)
-})
-
-it('resumes a checkpoint of 0.3.0 with another file, if the spaces and the options fit', slow, async () => {
-  const resume = join(folder, 'released')
-  cpSync('tests/released/0.3.0/policy', resume, { recursive: true })
-  const resumeWith = (actions: number, systemOptions = {}) => {
-    const environment = join(folder, `pole-${actions}.mjs`)
-    const made = '{ terminated: false, truncated: true, reset: (into) => into.fill(1), step: () => 1 }'
-    writeFileSync(environment, `export default { id: 'cart-pole', observation: [4], actions: ${actions}, make: () => (${made}) }`)
-    return train({
-      environment,
-      system: 'rl-ppo',
-      systemOptions,
-      model: { hidden: [8] },
-      until: { steps: 5000 },
-      fabric: 'virtual',
-      resume,
-    })
-  }
-  await expect(resumeWith(3)).rejects.toThrow('policy.weight of shape [2, 8] — got it of shape [3, 8]')
-  await expect(resumeWith(2, { gamma: 0.5 })).rejects.toThrow('other options')
-  expect((await resumeWith(2)).summary.resumedAt).toBe(4223)
 })
 
 it("exits with 1 if a user's system fails with any code, and resumes with a note after its repair", slow, async () => {

@@ -13,7 +13,7 @@ import { originText } from '../../../engine/records/origin-text.ts'
 import { takesUnlabelled } from '../../../estimators/few-labels/partly-labelled.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
 import { requireRoom } from '../../../estimators/workflow/fit-one.ts'
-import { isLegacyFit } from '../../../estimators/workflow/fit-state.ts'
+import { rulesOfFit } from '../../../estimators/workflow/fit-state.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
 import { checkEarly, type RoomCheck, type FileSettings, noteAssumptions, pathOfTable, readFeatures } from '../../files/load-data.ts'
 import { showLoading } from '../../files/show-loading.ts'
@@ -31,13 +31,14 @@ const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attribute
 
 /** Loads the dataset of `tutti fit`, and the encoder of `--embed`. It prints how the columns are used. */
 export async function loadForFit(
-  { data: from, isUntyped = true }: FitFlags,
+  { data: from }: FitFlags,
   settings: RunSettings,
   { resume, task, within, ...options }: WorkflowOptions,
   output: Output,
 ): Promise<Dataset> {
   if (task === 'links') return await loadGraph(from, settings, output)
   const { estimator: id } = options
+  const rowRules = rulesOfFit(resume)
   const classes = id === undefined ? {} : estimatorClasses(id)
   const check: RoomCheck = async (sample, factor) => (choosesOnHosts(options) ? undefined : await requireRoom(sample, factor, options))
   const listed = await loadListed(from, settings, output, check)
@@ -58,8 +59,7 @@ export async function loadForFit(
         ...(task === 'ranking' && (await rankingSettings(from, settings, within, output))),
         unlabelled,
         fixesColumns,
-        isUntyped,
-        isLegacy: isLegacyFit(resume),
+        rowRules,
         readBy: { ...settings, ...present({ split: options.split }) },
         usedColumns,
       },
@@ -71,7 +71,7 @@ export async function loadForFit(
     await noteAssumptions(task === 'ranking' ? withoutQidNote(data) : data, settings.task, output)
     if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
   }
-  if (embedded) await loadEncoder(data, { ...embedded, isLegacy: isLegacyFit(resume) }, output)
+  if (embedded) await loadEncoder(data, { ...embedded, isBasic: rowRules.hasBasicEncoder }, output)
   return data
 }
 
@@ -116,8 +116,8 @@ async function loadListed(from: string, settings: RunSettings, output: Output, c
 }
 
 /** Prints the licence of the encoder. The workflow then finds it in memory. */
-async function loadEncoder(data: Dataset, { model, columns, isLegacy = false }: Embedded, output: Output): Promise<void> {
-  const { facts } = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, { isLegacy }, onProgress))
+async function loadEncoder(data: Dataset, { model, columns, isBasic = false }: Embedded, output: Output): Promise<void> {
+  const { facts } = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, { isBasic }, onProgress))
   const names = columns.map((at) => namesInFile(data)(tableOf(data).columns[at]!.name))
   output.note(`model ${originText(facts.origin)}`)
   output.note(shownText(`embedding ${names.join(', ')} as ${facts.width} features${names.length > 1 ? ' each' : ''}`))

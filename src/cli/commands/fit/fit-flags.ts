@@ -33,8 +33,6 @@ export interface FitFlags extends FolderFlags, GroupFlags, DeviceChoice, Readonl
   readonly systemSet?: readonly (readonly [string, unknown])[]
   readonly hostsFrom?: string
   readonly save?: string
-  /** False in a new fit. The saved flags of tutti 0.4.0 lack it; see `FileSettings`. */
-  readonly isUntyped?: boolean
 }
 
 /** Whether the flags ask for a search, and not for one estimator with the given options. */

@@ -174,7 +174,7 @@ function flagsOf(flags: FitFlags, command: Command): FitFlags {
     const missing = command.options.find((option) => option.name() === 'data' && flags.data === undefined)
     if (missing) command.error(`error: required option '${missing.flags}' not specified`, { code: 'commander.missingMandatoryOptionValue' })
     const test = command.getOptionValueSource('test') === 'cli' ? flags.test : undefined
-    return { ...flags, test: parseSplit(flags.split, test).share, isUntyped: false }
+    return { ...flags, test: parseSplit(flags.split, test).share }
   }
   const saved = savedFlags(resume)
   const typed = Object.entries(portable(flags)).filter(([name]) => command.getOptionValueSource(name) === 'cli')

@@ -78,9 +78,10 @@ async function loadRows(opened: TrainedModel, settings: RunSettings, system: Any
 
 /** A run that tutti 0.4 has started needs the parameters which that version found in an ONNX file. */
 export async function openTrained(
-  { model: name = '', maxTokens, imageSize, isUntyped: guessParameters }: RunSettings & { readonly isUntyped?: boolean },
+  { model: name = '', maxTokens, imageSize, rowRules }: RunSettings,
   output: Output,
 ): Promise<TrainedModel> {
+  const guessParameters = rowRules && !rowRules.findsInputs
   if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize, guessParameters }), output)
   const { loadModel } = await import('../../../nn/inference/trained-model.ts')
   const trained = loadModel(findModelFile('run', name), present({ guessParameters }))

@@ -26,18 +26,18 @@ function sourceOptions(settings: RunSettings) {
   }
 }
 
-/** Whether `--data` names files to decode. Paths stay texts with a flag for tables, and in a run of tutti 0.4.0 or older. */
-export async function hasCollection(settings: RunSettings & { readonly isUntyped?: boolean }): Promise<boolean> {
-  if (settings.isUntyped) return false
+/** Whether `--data` names files to decode. Paths stay texts with a flag for tables. */
+export async function hasCollection(settings: RunSettings): Promise<boolean> {
+  if (settings.rowRules?.findsInputs === false) return false
   const { listsFiles, namesFiles } = await import('../../../data/media/find-collection.ts')
   return await (tableFlagOf(settings) ? listsFiles : namesFiles)(settings.data!, sourceOptions(settings))
 }
 
-/** The folders of classes that `--data` names. Some flags, and a run of tutti 0.4.0 or older, need them as a dataset of pixels. */
-async function imageClassesOf(settings: RunSettings & { readonly isUntyped?: boolean }) {
+/** The folders of classes that `--data` names. Some flags need them as a dataset of pixels. */
+async function imageClassesOf(settings: RunSettings) {
   const { task = 'classes', ...ofTables } = sourceOptions(settings)
   const isTable = tableFlagOf(settings) || task !== 'classes' || Object.keys(ofTables).length > 0
-  if (settings.isUntyped || isTable || parseSplit(settings.split).kind === 'last') return undefined
+  if (settings.rowRules?.findsInputs === false || isTable || parseSplit(settings.split).kind === 'last') return undefined
   const collection = await (await import('../../../data/media/find-collection.ts')).imageClassesIn(settings.data!)
   // In a dataset, --split divides only the training folder.
   return collection?.test && settings.split !== undefined ? undefined : collection

@@ -44,7 +44,7 @@ import { labelsNote, mayBeLabels } from '../../../nn/pretrained/chat/are-labels.
 const atSites = [
   ...['group', 'epsilon', 'data', 'target', 'task', 'ignore', 'system', 'set', 'seed', 'model', 'adapt', 'freeze', 'maxTokens'],
   ...['epochs', 'steps', 'globalBatchSize', 'optimizer', 'learningRate', 'momentum', 'weightDecay', 'schedule', 'warmup'],
-  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'isLegacy', 'isUntyped'],
+  ...['gradClipNorm', 'gradClipValue', 'checkpointEverySeconds', 'restarts', 'timeoutMs', 'rowRules'],
 ]
 
 export async function runAtSites(

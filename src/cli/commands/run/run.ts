@@ -156,7 +156,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   const isAutomatic = settings.system === automatic
   const system = await namedSystem(settings)
   const listed = settings.data === undefined ? await namedWorkload(api, settings, system) : undefined
-  const listedOptions = listed && workloadOptions(settings, listed)
+  const listedOptions = listed && workloadOptions(settings, api.resumedWorkload(listed, flags.resume))
   const { id, defaultSystems } = listed ?? { id: ownWorkloadId(settings), defaultSystems: api.defaultSystems }
   if (isAutomatic) requirePlannable(listed)
   const systemId = system?.id ?? defaultSystem(defaultSystems, settings)
@@ -175,7 +175,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     ? loadListed(listed, settings, output, checkRoom)
     : loadOwn(settings, system, output, checkRoom))
   clock.enter('prepare')
-  const options = listedOptions ?? workloadOptions(settings, workload)
+  const options = listedOptions ?? workloadOptions(settings, api.resumedWorkload(workload, flags.resume))
   const known = isAutomatic
     ? await chosenSystem(workload, { ...options, ...present({ resume: flags.resume }) }, data, output, stop.signal)
     : (system ?? api.findSystem(systemId))

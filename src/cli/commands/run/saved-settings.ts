@@ -4,7 +4,9 @@ import { isModuleFile } from '../../../base/files/module-file.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import { portableSource } from '../../../data/remote/remote-source.ts'
-import { plainModel } from '../../../experiments/workloads/own-defaults.ts'
+import { rowRulesOf } from '../../../run/launch/same-rows.ts'
+import { commandFormat } from '../../../stored/command.ts'
+import { headOf, upgraded } from '../../../stored/format.ts'
 import { notResumable, settingsFile, settingsText } from '../../files/record-folder.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import { isSystemFile } from '../../options/user-system.ts'
@@ -17,14 +19,14 @@ export function rememberSettings(dir: string, settings: RunSettings): void {
 
 /** Whether the run in a folder has these settings. */
 export function hasSettings(dir: string, settings: RunSettings): boolean {
-  const anyVersion = { isUntyped: false }
-  return textOf({ ...recallSettings(dir), ...anyVersion }) === textOf({ ...settings, ...anyVersion })
+  return textOf(recallSettings(dir)) === textOf(settings)
 }
 
-function textOf(settings: RunSettings): string {
+/** The record has the rules for the rows. */
+function textOf({ rowRules: _, ...settings }: RunSettings): string {
   const { system, data, edges, model, environment, hostsFrom } = settings
   return settingsText({
-    ...(data !== undefined && { isLegacy: false, isUntyped: false }),
+    ...headOf(commandFormat),
     ...settings,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
@@ -35,15 +37,12 @@ function textOf(settings: RunSettings): string {
   })
 }
 
-/** The settings that the folders of older versions lack. */
-const olderDefaults = { model: plainModel, isLegacy: true, isUntyped: true }
-
 export function recallSettings(dir: string): RunSettings {
   const path = join(dir, settingsFile)
-  const remembered: RunSettings | undefined = existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
-  if (typeof (remembered?.system ?? remembered?.workload ?? remembered?.data ?? remembered?.environment) !== 'string')
-    throw notResumable(dir, settingsFile, 'a run that `tutti run` started')
+  const stored = existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
   // An injected fault has already happened, so it is not repeated.
-  const { fault: _, ...settings } = remembered as RunSettings
-  return settings.data === undefined ? settings : { ...olderDefaults, ...settings }
+  const { format: _, version: __, fault: ___, ...settings } = upgraded(commandFormat, stored ?? {}, path)
+  if (typeof (settings['system'] ?? settings['workload'] ?? settings['data'] ?? settings['environment']) !== 'string')
+    throw notResumable(dir, settingsFile, 'a run that `tutti run` started')
+  return { ...settings, rowRules: rowRulesOf(dir) }
 }

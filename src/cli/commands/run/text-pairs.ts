@@ -29,11 +29,10 @@ export const writesNoText = (model: string): ConfigError =>
   new ConfigError(faultText('--task text: the model writes no text', 'a language model', model, 'leave out --model for a new translator'))
 
 /** Reads the file of `--data` for a trained model, which then knows its columns. Undefined unless the model is to learn answers. */
-export async function pairsFor(opened: TrainedModel, settings: RunSettings & { readonly isUntyped?: boolean }, output: Output) {
+export async function pairsFor(opened: TrainedModel, settings: RunSettings, output: Output) {
   const { generates } = await import('../../../nn/inference/generation/generates.ts')
   if (isTextTask(settings) && !generates(opened)) throw writesNoText(opened.model.name)
-  // A run of tutti 0.4.0 or older knew only running text.
-  const mayAnswer = generates(opened) && !settings.isUntyped && (settings.task === undefined || isTextTask(settings))
+  const mayAnswer = generates(opened) && settings.rowRules?.findsAnswers !== false && (settings.task === undefined || isTextTask(settings))
   const found = mayAnswer ? await readPairs(opened.table.text, settings, output) : undefined
   const isPlain = settings.template === false
   if (isPlain && found?.columns.answerColumn === undefined)

@@ -8,7 +8,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { availableCores, requireRowMemory } from '../../../base/memory/machine.ts'
 import type { Embedded } from '../automatic.ts'
 import { columnKinds } from '../column-kinds.ts'
-import { isFreeText } from '../legacy-preparation.ts'
+import { isFreeText } from '../plain-preparation.ts'
 import { tableOf } from '../table.ts'
 import type { Encoder } from './encoder.ts'
 

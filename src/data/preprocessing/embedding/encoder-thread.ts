@@ -17,8 +17,8 @@ import type { EncoderDevice } from './encoder-device.ts'
 /** How an encoder is read. */
 export interface EncoderOptions {
   readonly maxTokens?: number | undefined
-  /** Whether to compute the embeddings of tutti 0.3.0 (default: false). */
-  readonly isLegacy?: boolean
+  /** Whether to read the encoder with only its basic settings (default: false). */
+  readonly isBasic?: boolean
 }
 
 /** The `workerData` of the thread. */

@@ -18,12 +18,9 @@ export interface EncoderFacts {
   readonly width: number
   /** The first values for {@link probeText}. A folder has no commit, so only they show whether it still has the same model. */
   readonly probe: readonly number[]
-  /** The version of the rules by which the encoder is read. Files of tutti 0.3.0 have none. */
-  readonly version?: number
+  /** Whether it was read with only its basic settings. */
+  readonly isBasic: boolean
 }
-
-/** Raise this if a model gets other embeddings, and keep the earlier rules for saved files. */
-const version = 2
 
 const probeText = 'A quiet, moving film about 2 old friends.'
 const probeValues = 16
@@ -78,7 +75,7 @@ export class Encoder {
     this.files = { source: this.#source, origin, files }
     this.#keys = [name, this.#source].map((each) => keyOf(each, options))
     const probe = [...unitLength(values).subarray(0, probeValues)]
-    this.facts = { source: this.#source, origin, width: values.length, probe, ...(!options.isLegacy && { version }) }
+    this.facts = { source: this.#source, origin, width: values.length, probe, isBasic: options.isBasic === true }
   }
 
   get #vectors(): Map<string, Float32Array> {
@@ -140,9 +137,9 @@ export class Encoder {
 const weightFiles = ['model.safetensors', 'onnx/model.onnx', 'model.onnx']
 
 /** The key of a folder includes the time of its weights, because a script may save another model there. */
-function keyOf(name: string, { maxTokens, isLegacy = false }: EncoderOptions): string {
-  if (name.startsWith('hf:')) return `${name} ${maxTokens} ${isLegacy}`
-  return `${resolve(name)} ${maxTokens} ${isLegacy} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
+function keyOf(name: string, { maxTokens, isBasic = false }: EncoderOptions): string {
+  if (name.startsWith('hf:')) return `${name} ${maxTokens} ${isBasic}`
+  return `${resolve(name)} ${maxTokens} ${isBasic} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
 }
 
 function changedMs(path: string): number | undefined {

@@ -20,7 +20,7 @@ export interface TextEmbedderOptions {
 const kind = 'TextEmbedder'
 const defaultModel = 'hf:sentence-transformers/all-MiniLM-L6-v2'
 
-const embeddingRule = (isLegacy: boolean): Rule<TextEmbedderOptions, EncoderFacts> => ({
+const embeddingRule = (isBasic: boolean): Rule<TextEmbedderOptions, EncoderFacts> => ({
   kind,
   takesTexts: true,
   costlyWidth: ({ width }) => width,
@@ -28,7 +28,7 @@ const embeddingRule = (isLegacy: boolean): Rule<TextEmbedderOptions, EncoderFact
   *learn(column, { model = defaultModel, maxTokens }) {
     yield* []
     const { length } = textsOf(kind, column)
-    const encoder = Encoder.of(model, { maxTokens, isLegacy })
+    const encoder = Encoder.of(model, { maxTokens, isBasic })
     encoder.reserve(column.name, length)
     return encoder.facts
   },
@@ -64,7 +64,7 @@ function encoderOf(facts: EncoderFacts, { model = defaultModel, maxTokens }: Tex
     new DataError(faultText(`${kind}: the encoder ${what}`, `the model of the fit in ${facts.source}`, got, 'restore it, or fit again'))
   // A folder that was given by a relative path may have moved together with the project.
   if (isLost && !existsSync(model)) throw fault('is missing', 'no such folder')
-  const encoder = Encoder.of(isLost ? model : facts.source, { maxTokens, isLegacy: facts.version === undefined })
+  const encoder = Encoder.of(isLost ? model : facts.source, { maxTokens, isBasic: facts.isBasic })
   const { width, probe } = encoder.facts
   // Another processor changes only the last digits.
   if (width === facts.width && probe.every((value, at) => Math.abs(value - facts.probe[at]) < 1e-4)) return encoder
@@ -106,8 +106,8 @@ export class TextEmbedder extends Transformer {
   }
 }
 
-/** Computes the embeddings of tutti 0.3.0, to resume a fit of that version. It is saved as a {@link TextEmbedder}. */
-export class LegacyEmbedder extends Transformer {
+/** Reads its encoder with only the basic settings. It is saved as a {@link TextEmbedder}. */
+export class BasicEmbedder extends Transformer {
   constructor(options: Pick<TextEmbedderOptions, 'model'>) {
     super([{ rule: embeddingRule(true), options }], { model: kinds.text })
   }

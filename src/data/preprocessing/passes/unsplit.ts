@@ -4,8 +4,8 @@ import { lazyOf } from '../../disk/lazy-tensor.ts'
 let isUnsplit = false
 
 /**
- * Runs synchronous `work`. If `isOn`, it fits large tables like those in memory, in the calling thread. A run of tutti 0.4.0 needs that
- * to resume, because the summaries of splits give other folds and other last digits.
+ * Runs synchronous `work`. If `isOn`, it fits large tables like those in memory, in the calling thread. A run that began in this way
+ * needs that to resume, because the summaries of splits give other folds and other last digits.
  */
 export function withoutSplits<Result>(isOn: boolean, work: () => Result): Result {
   const before = isUnsplit

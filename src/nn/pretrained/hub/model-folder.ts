@@ -13,8 +13,8 @@ const maxLength = 100
 /** The files of a pretrained model. All of them come from the same commit. */
 export interface ModelFolder {
   readonly origin: Origin
-  /** Set by `legacyFolder`. */
-  readonly isLegacy?: true
+  /** Set by `basicFolder`. */
+  readonly isBasic?: true
   /** The local path of a file, which is downloaded on first use. It is undefined if the model has no such file. */
   file(name: string): Promise<string | undefined>
 }

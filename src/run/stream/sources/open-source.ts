@@ -15,11 +15,11 @@ import type { Source } from './source.ts'
 
 type SourceOptions = Required<Pick<StreamSpec, 'source'>> &
   Pick<StreamSpec, 'follow' | 'rows' | 'queue' | 'query'> &
-  Pick<CopyOptions, 'isUntyped'>
+  Pick<CopyOptions, 'keepsTypes'>
 
 /** Opens the kind of source that the options name. @throws {ConfigError} if an option does not suit it */
 export async function openSource(
-  { source, follow = false, queue, query, rows, isUntyped }: SourceOptions,
+  { source, follow = false, queue, query, rows, keepsTypes }: SourceOptions,
   from: FilePosition | undefined,
   signal: AbortSignal,
 ): Promise<Source> {
@@ -33,7 +33,7 @@ export async function openSource(
     const { localCopy, requireQuery } = await import('../../../data/remote/local-copy.ts')
     requireQuery(isRemote ? [source] : [], query, 'query')
     if (follow) throw new ConfigError('stream: an address cannot be followed — expected a local file, or no follow')
-    const copy = await localCopy(source as string, { query, isUntyped, signal, needsDownload: true })
+    const copy = await localCopy(source as string, { query, keepsTypes, signal, needsDownload: true })
     return await copySource(copy, shownAddress(source as string), from, signal)
   }
   const isPath = typeof source === 'string' && !isQueue && source !== '-'

@@ -5,12 +5,10 @@ import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import { option } from '../../define.ts'
 import { outputsOf } from './design.ts'
 
-export const parallel = option.later(
-  option.choice(['classes', 'rows'], {
-    default: 'classes',
-    doc: 'classes: at most one worker per class computes; rows: all compute, but their number changes the model slightly',
-  }),
-)
+export const parallel = option.choice(['classes', 'rows'], {
+  default: 'classes',
+  doc: 'classes: at most one worker per class computes; rows: all compute, but their number changes the model slightly',
+})
 
 /** The fields of a system with the option `parallel`. The partition is random, because a table may be sorted by class. */
 export const classesOrRows = {

@@ -16,11 +16,17 @@ export const actorCriticOptions = {
   learningRate: option.number({ default: 5e-3, min: 0, doc: 'η, learning rate' }),
 } as const
 
-/** The agent of `rl-impala` and `rl-a3c`. For images, the policy and the critic share one body, as in both papers. */
+export const shareBody = option.boolean({ default: true, doc: 'for images, the policy and the critic share one body, as in the paper' })
+
+/** The agent of `rl-impala` and `rl-a3c`. */
 export const actorCriticAgent = {
   ...policyAgent,
-  model: (environment: EnvironmentInfo, _options?: unknown, body: StateBody = {}) =>
-    actorCritic({ state: environment.observation, actions: environment.actions, body, shared: seesImages(environment) }),
+  model: (environment: EnvironmentInfo, options: { readonly shareBody?: unknown }, body: StateBody = {}) =>
+    actorCritic({
+      state: environment.observation,
+      actions: environment.actions,
+      body,
+      shared: seesImages(environment) && options.shareBody === true,
+    }),
   defaults: (environment: EnvironmentInfo) => (seesImages(environment) ? { environments: 16, unroll: 10, learningRate: 3e-3 } : {}),
-  formerly: policyAgent,
 }

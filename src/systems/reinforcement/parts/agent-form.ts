@@ -30,8 +30,6 @@ export interface AgentForm<Options = Readonly<Record<string, unknown>>> {
   takesMemory?(options: Options): boolean
   /** Replaces defaults of the system's options, for example for images. Options that the user or a workload sets still win; they are `set`. */
   defaults?(environment: EnvironmentInfo, set: Partial<Options>, workers: number): Partial<Options>
-  /** The form of the system in an earlier release. A run that resumes a checkpoint with its model and defaults keeps them. */
-  readonly formerly?: AgentForm
   /** The default number of steps between two evaluations, for a system that learns from few steps. */
   readonly evaluateEvery?: number
   /** For a system that evaluates without `Exam`: its option that `evaluationEpisodes` sets. */

@@ -8,16 +8,14 @@ export const stepMs = option.number({
 })
 
 /** Simulates uneven environments (see `actingPass`). */
-export const stepSpread = option.later(
-  option.number({
-    default: 0,
-    min: 0,
-    doc: 'on virtual: σ of the logarithm of the time of a step, in each environment; the mean is stepMs',
-  }),
-)
+export const stepSpread = option.number({
+  default: 0,
+  min: 0,
+  doc: 'on virtual: σ of the logarithm of the time of a step, in each environment; the mean is stepMs',
+})
 
 const stated = (what: string) =>
-  option.later(option.number({ default: 0, min: 0, doc: `on virtual: ${what}, in ms; 0: as for a small network on one core` }))
+  option.number({ default: 0, min: 0, doc: `on virtual: ${what}, in ms; 0: as for a small network on one core` })
 
 /** Simulates large networks and accelerators. The passes of the agent read these options (see `passSeconds`). */
 export const passCosts = {

@@ -68,7 +68,7 @@ export function vectors(arrays: Readonly<Record<string, NumericArray>>, prefix =
 /** The options that all systems for streams have. */
 export const streamOptions = {
   prepare: option.boolean({ default: true, doc: 'scale numbers, fill missing values and encode text as the model needs, row by row' }),
-  clip: option.later(option.boolean({ default: true, doc: 'with prepare, clip extreme features and skip extreme targets' })),
+  clip: option.boolean({ default: true, doc: 'with prepare, clip extreme features and skip extreme targets' }),
   window: option.integer({ default: 1000, min: 1, max: 100_000, doc: 'number of recent rows in the window score' }),
   driftDelta: option.number({ default: 0.002, min: 0, max: 1, doc: 'δ of ADWIN; lower values report less drift, and 0 reports none' }),
   onDrift: option.choice(['report', 'reset'], { default: 'report', doc: 'keep the model after drift, or start a new one after the block' }),

@@ -1,14 +1,14 @@
-/** An estimator that was fitted on the embeddings of tutti 0.3.0 needs the same embeddings, although that version ignored many settings. */
+/** An estimator that was fitted on an encoder with only its basic settings needs the same embeddings for ever. */
 import type { ModelFolder } from './hub/model-folder.ts'
 import { optionalSettings, readSettings, Settings, settingsOf } from './settings.ts'
 
 const ignoredFiles = ['adapter_config.json', 'added_tokens.json', 'special_tokens_map.json', 'config_sentence_transformers.json']
 const ignoredKeys = ['is_decoder', 'tokenizer_class', 'quantization_config', 'pruned_heads', 'transformers_weights']
 
-/** A view of the folder of a text encoder, with only the files and settings that 0.3.0 applied. */
-export async function legacyFolder(whole: ModelFolder): Promise<ModelFolder> {
+/** A view of the folder of a text encoder, with only its basic files and settings. */
+export async function basicFolder(whole: ModelFolder): Promise<ModelFolder> {
   const hidden = new Set(ignoredFiles)
-  const folder: ModelFolder = { ...whole, isLegacy: true, file: async (name) => (hidden.has(name) ? undefined : whole.file(name)) }
+  const folder: ModelFolder = { ...whole, isBasic: true, file: async (name) => (hidden.has(name) ? undefined : whole.file(name)) }
   const replace = (file: string, json: object): void => {
     const settings = new Settings(`${whole.origin.name}: ${file}`, { ...json })
     settings.skip(Object.keys(json))
@@ -27,7 +27,7 @@ export async function legacyFolder(whole: ModelFolder): Promise<ModelFolder> {
   if (await whole.file('tokenizer.json')) hidden.add('tokenizer_config.json')
   else await keep('tokenizer_config.json', ['do_lower_case', 'strip_accents', 'tokenize_chinese_chars'])
 
-  // The order and the paths of the modules had no effect.
+  // The order and the paths of the modules have no effect.
   const listed = Object.values((await optionalSettings(whole, 'modules.json')).json) as readonly ({ readonly type?: unknown } | null)[]
   const isListed = (kind: string): boolean => listed.some((module) => String(module?.type).endsWith(kind))
   const modules = ['Transformer', ...['Pooling', 'Normalize'].filter(isListed)].map((kind) => ({ type: `sentence_transformers.${kind}` }))

@@ -1,4 +1,4 @@
-/** The automatic preprocessing up to tutti 0.3.0. Its checkpoints need it, and so do models that fix their input columns. */
+/** Preprocessing that derives no columns, for models that fix their input columns. */
 import type { Embedded, Taken } from './automatic.ts'
 import { embeddingSteps } from './embedding/embedding-steps.ts'
 import { isUniqueId } from './column-kinds.ts'
@@ -17,7 +17,7 @@ const mostCategories = 100
  * Returns unfitted default preprocessing for a table. It drops {@link idColumns}. By default, it fills and scales numbers, and one-hot
  * encodes categories into at most 100 columns each, where the rarest categories share one column.
  */
-export function legacyPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded): ColumnTransformer {
+export function plainPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded): ColumnTransformer {
   const table = tableOf(rows)
   const ids = new Set(idColumns(table))
   const places = (holdsWords: boolean): number[] =>
@@ -27,7 +27,7 @@ export function legacyPreparation(rows: TableRows, takes: Taken = 'scaled', embe
   return new ColumnTransformer([...preparationSteps(takes, places(false), places(true)), ...embeddingSteps(takes, embedded)])
 }
 
-/** The steps of {@link legacyPreparation} for the numeric and the categorical columns at these positions. */
+/** The steps of {@link plainPreparation} for the numeric and the categorical columns at these positions. */
 export function preparationSteps(takes: Taken, numbers: readonly number[], words: readonly number[]): ColumnSteps[] {
   if (takes === 'codes' || takes === 'codes and gaps')
     return [

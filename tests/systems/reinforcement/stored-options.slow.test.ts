@@ -1,4 +1,4 @@
-/** Earlier releases had other defaults for images. Their checkpoints must still resume. */
+/** An agent resumes with the options that it began with, whatever the defaults are now. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,13 +6,12 @@ import { afterAll, expect, it } from 'vitest'
 import { nn, train } from '../../../dist/index.js'
 import { slow } from '../../slow.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'former-defaults-'))
+const folder = mkdtempSync(join(tmpdir(), 'stored-options-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const shape = { state: [4, 10, 10], actions: 3 }
 const actorCritic = {
-  model: nn.actorCritic({ ...shape, shared: false }),
-  systemOptions: { environments: 8, unroll: 32, learningRate: 5e-3 },
+  systemOptions: { environments: 8, unroll: 32, learningRate: 5e-3, shareBody: false },
 }
 const apex = { model: nn.dqn(shape), systemOptions: { batch: 128, capacity: 50_000, start: 1000, copyEvery: 20, learningRate: 2e-3 } }
 

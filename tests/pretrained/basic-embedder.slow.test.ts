@@ -8,7 +8,7 @@ import { tempFolder } from '../temp-folder.ts'
 import { reviewsCsv } from './embedding-rows.ts'
 import { changedFiles, farthest, tinyEncoder } from './tiny-encoders.ts'
 
-const folder = tempFolder('legacy-embedder')
+const folder = tempFolder('basic-embedder')
 const texts = ['The film is very good and the story was bad', 'bad cast']
 const vectorsOf = (embedder: TextEmbedder, rows = texts) => embedder.transform(rows).features.values
 
@@ -55,9 +55,12 @@ it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () =
     await expect(run).rejects.toThrow(/abort|interrupt/i)
   }
   await interrupt({ embed: tinyEncoder(), out })
-  // The files of that release lack this field.
+  // The files of that release have no head and no rules.
   const state = join(out, 'fit.json')
-  writeFileSync(state, JSON.stringify({ ...JSON.parse(readFileSync(state, 'utf8')), isLegacy: undefined }))
+  writeFileSync(
+    state,
+    JSON.stringify({ ...JSON.parse(readFileSync(state, 'utf8')), format: undefined, version: undefined, rowRules: undefined }),
+  )
   const embed = changedFiles(folder, 'bert', { 'tokenizer_config.json': { model_max_length: 4 } })
   await interrupt({ embed, resume: out })
   await autofit(rows, { ...options, embed, resume: out })

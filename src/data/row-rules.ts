@@ -1,0 +1,40 @@
+/** How a run reads and prepares its rows, apart from its flags. It stores these rules, and a resumed run follows the stored ones. */
+export interface RowRules {
+  /** The default of a reader's option `detect`. */
+  readonly detect: 'basic' | 'full'
+  /** Whether Parquet, Arrow and PostgreSQL keep their declared types. Otherwise they are guessed, and a query runs in UTC. */
+  readonly keepsTypes: boolean
+  /** The options of a reader for dates. */
+  readonly dates: { readonly firstYear?: number; readonly findsMonths?: boolean }
+  /** Whether times with different offsets keep their local hour. */
+  readonly findsLocalTimes: boolean
+  /** Whether the reader of a large table already drops its ids. */
+  readonly dropsIds: boolean
+  /** Whether columns of paths, and the arrays of an archive, become the inputs of a network. */
+  readonly findsInputs: boolean
+  /** Whether a language model learns the answers of prompts and chats. Otherwise it learns running text. */
+  readonly findsAnswers: boolean
+  /** Whether a fit leaves out the columns that only count the rows. */
+  readonly findsSerialNumbers: boolean
+  /** What `auto` means: `automaticPreparation` or `plainPreparation`. */
+  readonly preparation: 'automatic' | 'plain'
+  /** Whether preprocessing learns from the summaries of a large table's splits. Otherwise it gets other folds and other last digits. */
+  readonly fitsOnSplits: boolean
+  /** Whether a text encoder is read with only its basic settings. */
+  readonly hasBasicEncoder: boolean
+}
+
+/** The rules of a new run. To add one, also give its former value to stored runs, in `stored/row-rules.ts`. */
+export const usualRowRules: RowRules = {
+  detect: 'full',
+  keepsTypes: true,
+  dates: {},
+  findsLocalTimes: true,
+  dropsIds: true,
+  findsInputs: true,
+  findsAnswers: true,
+  findsSerialNumbers: true,
+  preparation: 'automatic',
+  fitsOnSplits: true,
+  hasBasicEncoder: false,
+}

@@ -1,0 +1,15 @@
+/** `command.json`, with the flags of `tutti run`. */
+import { CheckpointError } from '../base/errors.ts'
+import type { Format, Plain } from './format.ts'
+
+export const commandFormat: Format = {
+  kind: 'tutti-command',
+  version: 4,
+  Fault: CheckpointError,
+  migrations: [{ upTo: 3, migrate: withModel }],
+}
+
+/** Versions 1 to 3 have no number. The two flags marked versions 2 and 3, and the record has the rules that they stood for. */
+function withModel({ isLegacy: _, isUntyped: __, ...settings }: Plain): Plain {
+  return settings['data'] === undefined ? settings : { model: 'mlp:64,32', ...settings }
+}
