@@ -34,7 +34,7 @@ describe('the command line', () => {
     [['run', '--batch-size', '64'], "unknown option '--batch-size' — did you mean --global-batch-size?"],
     [['run', '--host', 'b'], "unknown option '--host' — did you mean --hosts?"],
     [['run', '--workload', 'lenet5'], "unknown workload 'lenet5' — did you mean lenet-5/mnist?"],
-    [['fit', 'x.csv', '--device', 'gpu'], "unknown option '--device' — it belongs to tutti run, predict"],
+    [['fit', 'x.csv', '--adapt', '8'], "unknown option '--adapt' — it belongs to tutti run"],
     [['bench', 'x', '--rounds', '2'], "option '--rounds <n>': expected an integer of at least 3, got '2'"],
     [['bench', 'x', '--rounds'], "option '--rounds <n>' argument missing"],
     [['exec'], "missing required argument 'script'"],
