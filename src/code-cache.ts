@@ -3,6 +3,9 @@
  * takes a shipped cache only for scripts, so scripts/cached-chunks.mjs turns the large modules of dist/ into functions.
  *
  * Only the build and the tests write caches. A cache that is missing, damaged, or made for other code or another Node is ignored.
+ *
+ * `module.enableCompileCache()` starts empty on each new machine or container. There, a fit takes 0.6 more CPU seconds with one worker and
+ * 1.3 more with two; with a filled cache, it takes up to 0.2 more.
  */
 import { Buffer } from 'node:buffer'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
