@@ -16,7 +16,7 @@ const fingerprints = new WeakMap<Dataset, string>()
 /** Identifies the rows of a run. The same rows have another fingerprint on the disk than in memory, so compare with {@link hasFingerprint}. */
 export const fingerprintOf = (dataset: Dataset): string => (hasRecipe(dataset.features) ? hashOfChecksums(dataset) : hashOfValues(dataset))
 
-/** Whether a fingerprint belongs to these rows. It may come from another process or from an older version. */
+/** Whether a fingerprint belongs to these rows. It may come from a process that held them in another way. */
 export function hasFingerprint(dataset: Dataset, fingerprint: string | undefined): boolean {
   return [fingerprintOf, hashOfValues, hashOfChecksums, ({ hash }: Dataset) => hash].some((hashOf) => hashOf(dataset) === fingerprint)
 }

@@ -1,7 +1,7 @@
 /**
  * The checksum in the files that tutti writes: a mark at a fixed offset, and then the CRC-32 of all other bytes as eight hex digits.
  * Each mark is valid in its format, but no other writer produces its exact bytes. So a file that another program has edited and saved has
- * no mark, like the files of older versions, and opens without a check.
+ * no mark, and opens without a check.
  */
 import { crc32 } from 'node:zlib'
 import { mostAtOnce } from './replace-file.ts'

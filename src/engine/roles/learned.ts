@@ -19,7 +19,7 @@ export function goOn(network: Network, state: State | undefined): void {
   if (state === undefined) return
   const { layout, parameters, slots } = network.memory
   const arrays = { ...viewsByName(layout, parameters), ...Object.fromEntries(slots.map((slot, i) => [`${slotPrefix}${i}`, slot])) }
-  // In older checkpoints, the slots also have unused elements for the frozen parameters.
+  // A saved slot may be longer, with unused elements for the frozen parameters.
   for (const [name, array] of Object.entries(arrays)) array.set((state[name]!.values as Float32Array).subarray(0, array.length))
   network.updates = state[updatesName]?.values[0] as number
 }

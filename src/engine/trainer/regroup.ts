@@ -13,7 +13,7 @@ export function neighbourArrays(program: Program, { arrays }: TrainBuffers): Rea
   return new Set(names.filter((name) => name in arrays))
 }
 
-/** Whether an earlier release saved one file for this Program, because only rank 0, the server, had a compression error. */
+/** Whether a checkpoint has one file, although each rank has a compression error. It then holds that of a single server. */
 export function hadOneServer(program: Program, saved: CheckpointManifest): boolean {
   return !saved.perRank && specsOf(program).some((spec) => spec.error === undefined && errorArrays(spec).length > 0)
 }

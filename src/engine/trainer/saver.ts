@@ -341,11 +341,10 @@ function storeState(job: TrainJob, worldSize: number, parameters: F32): StoreSta
 /** The number of steps that each rank had completed. */
 function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, { program, steps }: TrainJob, worldSize: number): number[] {
   if (clocks?.length !== worldSize) return Array.from({ length: worldSize }, () => saved.step)
-  // A retired rank had taken all steps of its run, but this run may have more. The first release also wrote retired clocks as negative
-  // numbers.
+  // A retired rank had taken all steps of its run, but this run may have more. A negative clock is retired too.
   const ended = saved.state.steps as number
   const own = Array.from(clocks, (clock) => Math.min(clock === retired || clock < 0 ? ended : clock, steps))
-  // Turns begin at one step for all ranks. The clocks differ if tutti 0.4 or earlier wrote them.
+  // Turns begin at one step for all ranks, even if the saved clocks differ.
   if (program.store?.turns) return own.fill(Math.floor(sumOf(own) / worldSize))
   // In a synchronous system, the server holds the last step that all ranks completed.
   return isAsynchronous(program) ? own : own.fill(Math.min(...own))
@@ -353,7 +352,7 @@ function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, {
 
 function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void {
   const refuse = refusalOf(dir)
-  // The first release wrote neither the number of rows nor the optimiser.
+  // What a checkpoint does not name cannot be compared.
   const { seed, globalBatchSize, rows = job.rows.rows, optimizer = job.optimizer.kind } = saved.state
   // This check comes first, because the default of `globalBatchSize` depends on the rows.
   if (rows !== job.rows.rows) throw refuse('rows', rows, job.rows.rows, 'use the same, so that their order continues')

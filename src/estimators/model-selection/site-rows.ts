@@ -15,7 +15,7 @@ export function rowNamesOf(data: Dataset): RowNames {
   const rule = foldRuleOf(data)
   const foldRule = typeof rule === 'function' ? rule() : rule
   const names = { name, targetName, classes, featureNames, categories, dates }
-  // The fingerprint of a run contains the JSON of its input. It leaves out the newer fields, so that older checkpoints still match.
+  // The fingerprint of a run contains the JSON of its input. Stored checkpoints have one of only these fields.
   return Object.defineProperty({ ...names, amounts, declared, foldRule }, 'toJSON', { value: () => names })
 }
 

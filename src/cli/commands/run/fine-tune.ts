@@ -63,7 +63,7 @@ async function loadRows(opened: TrainedModel, settings: RunSettings, system: Any
   const pairs = await pairsFor(opened, settings, output)
   const rows = pairs?.rows ?? (await readRows(opened, settings, output))
   if (!pairs) await noteAssumptions(rows, settings.task, output)
-  // The name of a column may contain commas. Older runs saved it as a string.
+  // The name of a column may contain commas.
   const column = settings.text && String(settings.text)
   const given = pairs?.given ?? (await withTextColumn(opened, rows, column, output))
   const { seed, adapt, freeze, steps, epochs, globalBatchSize } = settings

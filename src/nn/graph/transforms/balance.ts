@@ -20,7 +20,7 @@ const slack = 1.1
  * @see Narayanan et al., PipeDream: generalized pipeline parallelism for DNN training, SOSP 2019, section 3.1
  */
 export function balance(graph: Graph, stages: number, operationsPerByte = 20, first = { replicas: 1, rows: 1 }): string[] {
-  // Counting the gradients of filters would move the stages, and so change the results of released pipelines.
+  // Counting the gradients of filters would move the stages, and so change the results of pipelines.
   const blocks = blocksOf(graph, 'convFilterGradient')
   if (blocks.length < stages) {
     throw new ConfigError(

@@ -1,4 +1,4 @@
-/** Tells whether a target named `completion` has answers to write, or labels for a new head, as every target had in tutti 0.4.0. */
+/** Tells whether a target named `completion` has answers to write, or labels for a new head. */
 import { isNumber } from '../../../data/preprocessing/table.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
 import { isChatCell } from '../../../data/conversation.ts'

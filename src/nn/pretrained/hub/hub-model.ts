@@ -11,7 +11,7 @@ import { damageOf, HubClient, HubUnavailable } from './hub-client.ts'
 import type { ModelFolder } from './model-folder.ts'
 import { type HubName, hubPrefix } from './names.ts'
 
-/** A model also loads if these files cannot be fetched, because Python and older versions of tutti do not always cache them. */
+/** A model also loads if these files cannot be fetched, because Python does not always cache them. */
 const optionalFiles =
   /^((adapter|generation|sentence_bert|tokenizer)_config|config_sentence_transformers|added_tokens|special_tokens_map|\w+_Normalize\/config)\.json$/
 /** Most models have these optional files, so the user is warned about them even in offline mode. */

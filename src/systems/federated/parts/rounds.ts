@@ -114,7 +114,7 @@ function visitsOf(site: Site, settings: Settings, round: number, isSampled?: () 
   return visits
 }
 
-/** The rounds since the checkpoint of a resumed run. Notes of another length are skipped: earlier versions wrote one for each client. */
+/** The rounds since the checkpoint of a resumed run. Notes of another length describe no round. */
 function* journalOf(site: Site, settings: Settings, w: F32): Generator<ReturnType<typeof finished.decode>> {
   const { length } = finished.encode({ loss: 0, budget: new Float64Array(isPrivate(settings) ? 2 : 0), w })
   for (let note = site.journal.next(); note; note = site.journal.next()) if (note.length === length) yield finished.decode(note)
