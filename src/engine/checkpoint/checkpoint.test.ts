@@ -85,7 +85,7 @@ describe('checkpoint', () => {
     publishCheckpoint(dir, { ...common, step: 1, perRank: false })
     const manifest = JSON.parse(readFileSync(join(dir, 'latest.json'), 'utf8'))
     writeFileSync(join(dir, 'latest.json'), JSON.stringify({ ...manifest, version: 99 }))
-    expect(() => readManifest(dir)).toThrow(/format version 99 — expected 1/)
+    expect(() => readManifest(dir)).toThrow(/written by a newer tutti.*got 99/)
     const damage = fc.oneof(
       fc.json(),
       fc.constantFrom(...Object.keys(manifest)).map((name) => JSON.stringify({ ...manifest, [name]: null })),

@@ -77,7 +77,7 @@ describe('RunFolder', () => {
     writeFileSync(join(dir, 'summary.json'), '{')
     expect(() => readRun(dir)).toThrow(/summary\.json is damaged/)
     writeFileSync(join(dir, 'config.json'), JSON.stringify({ ...record.config, recordVersion: 99 }))
-    expect(() => readRun(dir)).toThrow(/record version 99 — expected 1/)
+    expect(() => readRun(dir)).toThrow(/written by a newer tutti.*got 99/)
     rmSync(dir, { recursive: true })
   })
 })
