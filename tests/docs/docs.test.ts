@@ -48,7 +48,7 @@ function faultsOf(line: string): string[] {
   const file = /^(?:tutti exec|node) ((?:examples|scripts)\/\S+)/.exec(line)?.[1]
   if (file !== undefined && !existsSync(join(root, file))) return [`${line}: no such file`]
   if (own !== undefined) return commandFaults(own, line)
-  const script = /^npm (?:run (?:-s )?([\w-]+)|(start|test))/.exec(line)
+  const script = /^npm (?:run (?:-s )?([\w:-]+)|(start|test))/.exec(line)
   const name = script?.[1] ?? script?.[2]
   return name !== undefined && scripts[name] === undefined ? [`${line}: no such script`] : []
 }
