@@ -7,9 +7,9 @@ import { RankFailedError } from '../base/errors.ts'
 import { shownText } from '../base/text/fault-text.ts'
 import { admitSites } from './coordinator/admit.ts'
 import { type CreateOptions, createGroup, groupFingerprint, invite } from './coordinator/group-folder.ts'
-import { makePrivateFolder, writePrivate } from './link/private-files.ts'
+import { makePrivateFolder } from './link/private-files.ts'
 import { awaitAdmission, setUpSite } from './site/join-group.ts'
-import { completeRules, type GivenRules, rulesPath } from './site/rules.ts'
+import { type GivenRules, writeRules } from './site/rules.ts'
 import { siteFolder } from './site/site-folder.ts'
 
 /** The folders of a member. `home` is its `TUTTI_HOME`, and `dir` its folder in that. */
@@ -44,7 +44,7 @@ export async function formGroup(
     const own = join(root, `site-${at}`)
     const site = { name: siteName, home: own, dir: siteFolder(name, own) }
     makePrivateFolder(site.dir)
-    writePrivate(rulesPath(site.dir), completeRules(rules))
+    writeRules(site.dir, rules)
     await setUpSite(invitations[at]!, { ...site, tables: {}, note: quiet })
     members.push(site)
   }

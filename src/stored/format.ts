@@ -54,3 +54,21 @@ export function upgraded<Content = Plain>(format: Format, data: Plain, name: str
   const migrated = migrations.filter(({ upTo }) => version <= upTo).reduce((each, { migrate }) => migrate(each), data)
   return { ...migrated, ...headOf(format) } as Content
 }
+
+/** Like {@link upgraded}, but it returns undefined for a damaged or foreign head. @throws if a newer tutti has written the file */
+export function upgradedIfOwn<Content = Plain>(format: Format, data: Plain | undefined, name: string): Content | undefined {
+  if (!data) return undefined
+  const [kindField, versionField] = format.fields ?? usualFields
+  const { [kindField]: kind, [versionField]: version = 1 } = data
+  // Only the first version of a file may lack its kind.
+  const isOwn = kind === undefined ? version === 1 : kind === format.kind && Number.isInteger(version) && version >= 1
+  return isOwn ? upgraded(format, data, name) : undefined
+}
+
+/** The `fields` of a head in the metadata of a safetensors or ONNX file, where other programs also write. */
+export const metadataFields = ['tutti.format', 'tutti.version'] as const
+
+/** Like {@link headOf}, for metadata, which has only texts. */
+export function metadataHeadOf(format: Format): Record<string, string> {
+  return Object.fromEntries(Object.entries(headOf(format)).map(([field, value]) => [field, String(value)]))
+}

@@ -9,6 +9,8 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import { brief } from '../../base/text/fault-text.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { isLocked, lockFolder } from '../../engine/records/folder-lock.ts'
+import { headOf } from '../../stored/format.ts'
+import { groupFormat } from '../../stored/group.ts'
 import { calendarMs, dayMs } from '../link/calendar.ts'
 import { addressOf, certificateHash } from '../link/dial.ts'
 import { asText, contact, digestOf, fingerprintOf, invitationText, member, newToken, requireName, token } from '../link/identity.ts'
@@ -28,8 +30,8 @@ export type GroupState = v.InferOutput<typeof state>
 export const invitationDays = 7
 
 const pathOf = (dir: string): string => join(dir, 'group.json')
-export const readGroup = (dir: string): GroupState => readChecked(state, pathOf(dir))
-export const writeGroup = (dir: string, content: GroupState): void => writePrivate(pathOf(dir), content)
+export const readGroup = (dir: string): GroupState => readChecked(groupFormat, state, pathOf(dir))
+export const writeGroup = (dir: string, content: GroupState): void => writePrivate(pathOf(dir), { ...headOf(groupFormat), ...content })
 
 export const groupFingerprint = ({ contact, members }: GroupState): string => fingerprintOf(contact.coordinator, members)
 export const openInvitations = ({ invitations }: GroupState) => invitations.filter(({ expires }) => Date.parse(expires) > calendarMs())

@@ -17,6 +17,8 @@ import type { KeptModels } from '../../run/launch/run-recorder.ts'
 import { checkpointSpec } from '../../run/options/checkpoint-spec.ts'
 import { type RunEvent, tell } from '../../run/options/events.ts'
 import type { RunOptions } from '../../run/options/spec.ts'
+import { headOf } from '../../stored/format.ts'
+import { groupRunFormat } from '../../stored/group.ts'
 import { decode, encode } from '../link/codec.ts'
 import { newToken } from '../link/identity.ts'
 import type { Done } from '../link/messages.ts'
@@ -24,7 +26,7 @@ import { hashOfRequest, type Place, planRequest } from '../shared/plan-request.t
 import { type RequestFor, request as anyRequest } from '../shared/request.ts'
 import { gather, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
-import { isLegacyRun } from './site-defaults.ts'
+import { defaultsOf, type RunState, savedState } from './site-defaults.ts'
 
 /** The options of a run that apply at the coordinator. */
 export type RecordSpec = Pick<JobSpec, 'out' | 'resume' | 'overwrite' | 'restarts' | 'timeoutMs'>
@@ -54,15 +56,14 @@ export async function runAtSites(
     throw new CheckpointError(
       `resume: ${spec.resume} was written for other options, sites or rows — expected the same (or start a new run)`,
     )
-  const run = String(saved?.state['run'] ?? newToken())
-  const isLegacy = isLegacyRun(spec.resume)
+  const runState = { run: savedState(spec.resume)?.run ?? newToken(), defaults: defaultsOf(spec.resume) }
   const waiting: Patience = {
     signal: options.signal ?? patience.signal,
     timeoutMs: spec.timeoutMs ?? patience.timeoutMs,
     onNote: (message) => (options.onEvent ? tell({ type: 'waiting', message }, options) : patience.onNote(message)),
   }
   const launch = (attempt: LaunchOptions<Job>) =>
-    launchAttempt(attempt, { hub, request, patience: waiting, run, isLegacy, hash, steps: plan.described.steps })
+    launchAttempt(attempt, { hub, request, patience: waiting, runState, hash, steps: plan.described.steps })
   const models = ([first]: Launched['results'], hasFailed: boolean) => (hasFailed ? {} : (modelsOf?.(first?.state ?? {}) ?? {}))
   const { record, results } = await runJob(spec, { ...options, launch }, async () => plan, models)
   return { record, state: results[0]?.state ?? {} }
@@ -73,15 +74,14 @@ interface SiteRun {
   readonly hub: Hub
   readonly request: RequestFor<'train'>
   readonly patience: Patience
-  readonly run: string
-  readonly isLegacy: boolean
+  readonly runState: RunState
   readonly hash: string
   readonly steps: number
 }
 
 /** Carries out one attempt. The checkpoint of the coordinator has no arrays. It names the step that all sites have saved. */
 async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOptions<Job>, shared: SiteRun): Promise<Launched> {
-  const { hub, request, patience, run, isLegacy, hash, steps } = shared
+  const { hub, request, patience, runState, hash, steps } = shared
   const names = siteNames(hub)
   const emit = (event: RunEvent): void => onEvent?.(event, 0)
   const manifestPath = checkpoint?.resume && join(checkpoint.resume, 'latest.json')
@@ -99,7 +99,7 @@ async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOpt
   })
   try {
     const done = await gather(hub, request, {
-      ...{ ...patience, signal, run, step },
+      ...{ ...patience, signal, run: runState.run, step },
       onProgress({ type, value, ...moment }) {
         step = moment.step
         emit(type === 'step' ? { type, ...moment, steps, loss: value } : { type, ...moment, split: 'train', metric: value })
@@ -113,7 +113,7 @@ async function launchAttempt({ job: { checkpoint }, onEvent, signal }: LaunchOpt
             worldSize: names.length,
             programHash: hash,
             perRank: false,
-            state: { run, isLegacy },
+            state: { ...headOf(groupRunFormat), ...runState },
           })
         })
         emit(

@@ -1,4 +1,4 @@
-/** The defaults of a training that differ between sites. An option that the user has set always wins. A resumed run of 0.4.0 keeps its own. */
+/** The defaults of a training that differ between sites. An option that the user has set always wins. */
 import { sumOf } from '../../base/sums.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import type { LearningInput } from '../../engine/roles/local-training.ts'
@@ -8,8 +8,10 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { optim } from '../../nn/optim.ts'
 import type { FitSpec } from '../../run/fit.ts'
 import { checkpointSpec } from '../../run/options/checkpoint-spec.ts'
+import { upgraded } from '../../stored/format.ts'
+import { groupRunFormat } from '../../stored/group.ts'
 import type { AnySystem } from '../../systems/define.ts'
-import type { OfferedName } from '../shared/offered.ts'
+import type { Defaults, OfferedName } from '../shared/offered.ts'
 import type { SiteTable } from './site-table.ts'
 
 /**
@@ -18,11 +20,21 @@ import type { SiteTable } from './site-table.ts'
  */
 const withNoise = { rounds: 10, stepsPerRound: 16, learningRate: 0.02, linearRate: 0.1 } as const
 
-/** Whether `resume` has the checkpoint of a run that 0.4.0 has started. */
-export function isLegacyRun(resume: string | undefined): boolean {
-  const dir = resume && checkpointSpec({ resume }).checkpoint?.resume
-  return !!dir && readManifest(dir).state['isLegacy'] !== false
+/** The `state` in the checkpoint of the coordinator. */
+export interface RunState {
+  /** The id by which the sites find their checkpoints. */
+  readonly run: string
+  readonly defaults: Defaults
 }
+
+/** Undefined for a new run. */
+export function savedState(resume: string | undefined): RunState | undefined {
+  const dir = resume && checkpointSpec({ resume }).checkpoint?.resume
+  return dir ? upgraded<RunState>(groupRunFormat, readManifest(dir).state, dir) : undefined
+}
+
+/** A resumed run keeps its defaults. */
+export const defaultsOf = (resume: string | undefined): Defaults => savedState(resume)?.defaults ?? 'adapted'
 
 const isPrivate = ({ selection }: SiteTable): boolean => selection.epsilon !== undefined
 
@@ -39,26 +51,26 @@ function effectiveSites({ sizes }: SiteTable): number {
 const privateBatch = (table: SiteTable): number => Math.ceil(table.dataset().rows / effectiveSites(table) / withNoise.stepsPerRound)
 
 /** The default of `globalBatchSize`. @param pooledBatch - Its default for rows in one place */
-export function defaultBatch(table: SiteTable, system: AnySystem, pooledBatch: number, isLegacy: boolean): number {
+export function defaultBatch(table: SiteTable, system: AnySystem, pooledBatch: number, defaults: Defaults): number {
   if (system.kind === 'deep') return Math.max(pooledBatch, table.selection.leastCount * table.sizes.length)
-  if (isLegacy) return pooledBatch
+  if (defaults === 'pooled') return pooledBatch
   return isPrivate(table) ? Math.min(pooledBatch, privateBatch(table)) : batchOfSite(table, pooledBatch)
 }
 
 /** Adapts the workload of `tutti run` to the sites. A model that is trained already keeps its small learning rate. */
-export function workloadAtSites(table: SiteTable, workload: OwnWorkload, system: AnySystem, isLegacy: boolean): OwnWorkload {
+export function workloadAtSites(table: SiteTable, workload: OwnWorkload, system: AnySystem, defaults: Defaults): OwnWorkload {
   const { recipe } = workload
-  if (isLegacy && system.kind === 'roles') return { ...workload, epochs: Math.min(10, workload.epochs) }
+  if (defaults === 'pooled' && system.kind === 'roles') return { ...workload, epochs: Math.min(10, workload.epochs) }
   if (!isPrivate(table) || workload.model(table.dataset()) instanceof TrainedModel)
-    return { ...workload, recipe: { ...recipe, globalBatchSize: defaultBatch(table, system, recipe.globalBatchSize, isLegacy) } }
+    return { ...workload, recipe: { ...recipe, globalBatchSize: defaultBatch(table, system, recipe.globalBatchSize, defaults) } }
   const optimizer = { ...recipe.optimizer, learningRate: withNoise.learningRate }
   return { ...workload, epochs: withNoise.rounds, recipe: { ...recipe, optimizer, globalBatchSize: privateBatch(table) } }
 }
 
 /** The options of an estimator whose defaults differ. */
-export function estimatorDefaults(table: SiteTable, name: OfferedName, isLegacy: boolean): object {
+export function estimatorDefaults(table: SiteTable, name: OfferedName, defaults: Defaults): object {
   const { rounds: maxIter, learningRate: learningRateInit } = withNoise
-  if (isLegacy || !name.startsWith('MLP')) return isPrivate(table) ? { maxIter } : {}
+  if (defaults === 'pooled' || !name.startsWith('MLP')) return isPrivate(table) ? { maxIter } : {}
   if (isPrivate(table)) return { maxIter, learningRateInit, learningRate: 'cosine', batchSize: privateBatch(table) }
   // The smaller batch of a site has a noisier gradient, so Adam shortens its steps by this factor.
   const factor = Math.sqrt(effectiveSites(table))
@@ -66,9 +78,9 @@ export function estimatorDefaults(table: SiteTable, name: OfferedName, isLegacy:
 }
 
 /** Adapts the training that an estimator has planned. SGD would hardly move a private logistic regression, because its gradients are clipped. */
-export function fitAtSites(table: SiteTable, name: OfferedName, spec: FitSpec, isLegacy: boolean): FitSpec {
+export function fitAtSites(table: SiteTable, name: OfferedName, spec: FitSpec, defaults: Defaults): FitSpec {
   const { learning }: LearningInput = spec.input ?? {}
-  if (!learning || isLegacy || name !== 'LogisticRegression' || !isPrivate(table)) return spec
+  if (!learning || defaults === 'pooled' || name !== 'LogisticRegression' || !isPrivate(table)) return spec
   const optimizer = optim.adam({ learningRate: withNoise.linearRate, weightDecay: learning.optimizer.weightDecay })
   return { ...spec, input: { learning: { ...learning, optimizer, batchSize: privateBatch(table) } } }
 }

@@ -24,7 +24,7 @@ import type { Agreement } from './agree.ts'
 import { askSites, type Patience, siteNames } from './gather.ts'
 import type { Hub } from './hub.ts'
 import { runAtSites } from './launch-sites.ts'
-import { estimatorDefaults, fitAtSites, isLegacyRun } from './site-defaults.ts'
+import { defaultsOf, estimatorDefaults, fitAtSites } from './site-defaults.ts'
 import { automaticAtSites, needsQuantiles, requireOfferedStep, standIn, summaryOfRanges } from './stand-in.ts'
 import { trainNetwork } from './train-network.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
@@ -132,8 +132,8 @@ export class SiteTable implements EstimatorDelegate {
 
   async fitEstimator<Last extends Estimator<object, unknown>>(given: Last, steps: readonly unknown[], y: unknown, how: FitOptions) {
     const name = requireOfferedEstimator(given.constructor.name)
-    const isLegacy = isLegacyRun(how.resume)
-    const last = given.withDefaults(estimatorDefaults(this, name, isLegacy))
+    const defaults = defaultsOf(how.resume)
+    const last = given.withDefaults(estimatorDefaults(this, name, defaults))
     if ((y ?? how.sampleWeight) !== undefined)
       throw new ConfigError('sites: the coordinator has no rows, so it cannot pass y or sampleWeight (name the target in group.table)')
     const isPrivate = this.selection.epsilon !== undefined
@@ -143,7 +143,7 @@ export class SiteTable implements EstimatorDelegate {
       throw new ConfigError(`sites: ${findSystem(how.system).id} trains networks, not estimators (use tutti run --group, or train)`)
     const prepared = await this.prepare(steps, last.takes, how.signal)
     const system = how.system ?? (isPrivate ? 'fl-secagg' : offerOf(name).system)
-    const fit = (spec: FitSpec, options: RunOptions) => this.#fit(prepared, fitAtSites(this, name, spec, isLegacy), options)
+    const fit = (spec: FitSpec, options: RunOptions) => this.#fit(prepared, fitAtSites(this, name, spec, defaults), options)
     await last.fit(this.#marked(prepared.rows, { fit, train: this.train }), { ...how, ...present({ system }) })
     if (last.lastRun?.config.fabric !== 'sites') throw new ConfigError(`sites: ${name} cannot use the rows of sites with these options`)
     return { before: prepared.steps, last }

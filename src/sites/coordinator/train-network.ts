@@ -13,7 +13,7 @@ import { findSystem } from '../../systems/index.ts'
 import { asTokens, pretrainedHash, templateOf } from '../shared/pretrained.ts'
 import type { Network, Training } from '../shared/training.ts'
 import { runAtSites } from './launch-sites.ts'
-import { defaultBatch, isLegacyRun } from './site-defaults.ts'
+import { defaultBatch, defaultsOf } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
 import { lossNames } from '../../nn/losses.ts'
@@ -40,7 +40,7 @@ export async function trainNetwork(table: SiteTable, spec: TrainSpec, options: R
     metric: metric ?? (writesText ? 'perplexity' : undefined),
     gradClipNorm,
     gradClipValue,
-    globalBatchSize: spec.globalBatchSize ?? defaultBatch(table, findSystem(system), 64, isLegacyRun(spec.resume)),
+    globalBatchSize: spec.globalBatchSize ?? defaultBatch(table, findSystem(system), 64, defaultsOf(spec.resume)),
   }
   const job = { kind: 'train', network: networkOf(network), until, ...present(settings) } as unknown as Training['job']
   const request = { ...table.trainingRequest(steps, { ...common, job }), ...(columns && { columns }) }

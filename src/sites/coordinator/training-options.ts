@@ -7,7 +7,7 @@ import { findSystem, isOwnSystem } from '../../systems/index.ts'
 import { defaultOptions, offeredSystem } from '../shared/offered.ts'
 import type { Training } from '../shared/training.ts'
 import type { RecordSpec } from './launch-sites.ts'
-import { isLegacyRun } from './site-defaults.ts'
+import { defaultsOf } from './site-defaults.ts'
 import type { SiteTable } from './site-table.ts'
 import { workerOptionNames } from '../../base/worker-option-names.ts'
 
@@ -52,7 +52,7 @@ export function commonTraining(spec: Given, named: string | AnySystem, { sizes, 
   if (!isOwnSystem(found)) throw new ConfigError(`sites: ${found.id} is not built in, and no code is sent to a site`)
   const system = offeredSystem(found.id)
   const systemOptions = {
-    ...defaultOptions(system, sizes.length, selection.leastCount, isLegacyRun(spec.resume)),
+    ...defaultOptions(system, sizes.length, selection.leastCount, defaultsOf(spec.resume)),
     ...present(spec.systemOptions ?? {}),
   }
   const { seed = 1, checkpointEverySeconds = checkpointSeconds } = spec

@@ -6,6 +6,8 @@ import * as v from 'valibot'
 import { ConfigError } from '../../base/errors.ts'
 import { replaceFile, writeError } from '../../base/files/replace-file.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
+import { type Format, headOf, upgraded } from '../../stored/format.ts'
+import { secretsFormat } from '../../stored/group.ts'
 import { issueText } from './codec.ts'
 import { asBytes, asText, token } from './identity.ts'
 
@@ -32,8 +34,13 @@ export function writePrivate(path: string, content: object): void {
   replaceFile(path, Buffer.from(`${JSON.stringify(content, undefined, 2)}\n`))
 }
 
-/** @throws {ConfigError} with the field that is wrong, but never with its value */
+/**
+ * Returns the content of a file without its head.
+ * @param format - Undefined for a list, which has no head
+ * @throws {ConfigError} with the field that is wrong, but never with its value
+ */
 export function readChecked<Schema extends v.GenericSchema>(
+  format: Format | undefined,
   schema: Schema,
   path: string,
   adviceFor?: (issue: v.BaseIssue<unknown>) => string,
@@ -49,6 +56,10 @@ export function readChecked<Schema extends v.GenericSchema>(
       cause instanceof SyntaxError ? `it is not valid JSON${where} (check its commas and quotes)` : (cause as NodeJS.ErrnoException).code
     throw new ConfigError(`${path} cannot be read: ${why}`)
   }
+  if (format && v.is(v.looseObject({}), content)) {
+    const { format: _, version: __, ...fields } = upgraded(format, content, path)
+    content = fields
+  }
   const result = v.safeParse(schema, content, { abortEarly: true })
   if (result.success) return result.output
   throw new ConfigError(`${path}: ${issueText(result.issues[0])}${adviceFor?.(result.issues[0]) ?? ''}`)
@@ -59,13 +70,13 @@ const secrets = v.object({ key: token, login: v.optional(token), tls: v.optional
 const secretsFile = 'secrets.json'
 
 export function writeSecrets(dir: string, keys: KeyPair, more: { readonly login?: string; readonly tls?: string }): void {
-  writePrivate(join(dir, secretsFile), { key: asText(keys.secret), ...more })
+  writePrivate(join(dir, secretsFile), { ...headOf(secretsFormat), key: asText(keys.secret), ...more })
 }
 
 /** @throws {ConfigError} if other users can read them */
 export function readSecrets(dir: string): Omit<v.InferOutput<typeof secrets>, 'key'> & { readonly keys: KeyPair } {
   const path = join(dir, secretsFile)
-  const { key, ...more } = readChecked(secrets, path)
+  const { key, ...more } = readChecked(secretsFormat, secrets, path)
   if (process.platform !== 'win32' && (statSync(path).mode & 0o077) !== 0)
     throw new ConfigError(`sites: other users can read the private key in ${path} (run chmod 600 on it)`)
   return { keys: new KeyPair(asBytes(key)), ...more }

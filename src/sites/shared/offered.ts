@@ -77,14 +77,17 @@ function fixedOptions({ family }: AnySystem, sites: number): Readonly<Record<str
   return family === 'boosting' ? { parallel: 'rows', loss: 'auto' } : { aggregate: 'all-reduce', allReduce: 'auto', threshold: 0 }
 }
 
-/** The defaults that differ between sites. @param isLegacy - Gives those of 0.4.0 */
-export function defaultOptions(system: AnySystem, sites: number, leastCount: number, isLegacy: boolean): Record<string, unknown> {
+/** `adapted` defaults suit the number and the sizes of the sites. `pooled` ones are those of the papers, and for rows in one place. */
+export type Defaults = 'adapted' | 'pooled'
+
+/** The defaults that differ between sites. */
+export function defaultOptions(system: AnySystem, sites: number, leastCount: number, defaults: Defaults): Record<string, unknown> {
   const usual = resolveOptions(system, {})
   // With the μ of its paper, `fl-fedprox` would hardly move a network in one epoch.
   if (system.family === 'federated')
-    return { clients: sites, share: 1, epochs: 1, ...(!isLegacy && Number(usual['mu']) > 0 && { mu: 0.01 }) }
-  // The request names this value, because a site with an older tutti has another default.
-  if ('outerMomentum' in usual) return { outerMomentum: isLegacy ? 0.9 : usual['outerMomentum'] }
+    return { clients: sites, share: 1, epochs: 1, ...(defaults === 'adapted' && Number(usual['mu']) > 0 && { mu: 0.01 }) }
+  // The hash of a checkpoint covers the request, so it names this value. The paper has 0.9.
+  if ('outerMomentum' in usual) return { outerMomentum: defaults === 'pooled' ? 0.9 : usual['outerMomentum'] }
   return 'minRows' in usual ? { minRows: Math.max(leastCount, Number(usual['minRows'])) } : {}
 }
 

@@ -48,7 +48,7 @@ export interface RequestPlan extends JobPlan {
 
 /** The hash of all that decides the result, so a resumed run may have another interval of checkpoints. */
 export function hashOfRequest(request: RequestFor<'train'>): string {
-  const preparation = effectOf(request.preparation)
+  const preparation = effectOf(request)
   return digestOf(encode({ ...request, preparation, training: { ...request.training, checkpointEverySeconds: 0 } }))
 }
 

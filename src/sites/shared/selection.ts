@@ -78,9 +78,18 @@ const preparation = v.strictObject({
   ),
 })
 
-/** For hashes. `ignoresCase` has no effect on rows in their agreed form, and the approvals and checkpoints of 0.4.0 lack it. */
-export const effectOf = (steps: readonly v.InferOutput<typeof preparation>[]): object[] =>
-  steps.map((step) => ({ ...step, columns: step.columns.map(({ ignoresCase: _, ...column }) => column) }))
+type Preparation = v.InferOutput<typeof preparation>
+
+/**
+ * The preprocessing of a request, for the hashes that name stored approvals and checkpoints. Its columns have the agreed categories, also
+ * where no step reads them. They lack `ignoresCase`, because the rows already have the agreed spellings.
+ */
+export function effectOf({ columns, preparation: steps }: Selection & { readonly preparation: readonly Preparation[] }): object[] {
+  const agreed = new Map(columns.map(({ name, words }) => [name, words]))
+  const plain = ({ ignoresCase: _, ...column }: Preparation['columns'][number]) =>
+    column.words?.length === 0 ? { ...column, words: agreed.get(column.name) ?? [] } : column
+  return steps.map((step) => ({ ...step, columns: step.columns.map(plain) }))
+}
 
 export const prepared = { ...selection, preparation: list(preparation, 8) }
 

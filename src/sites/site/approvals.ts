@@ -9,6 +9,8 @@ import { ConfigError } from '../../base/errors.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { hashOf } from '../../engine/privacy/ciphers.ts'
+import { headOf } from '../../stored/format.ts'
+import { approvalFormat } from '../../stored/site.ts'
 import { makePrivateFolder, readChecked } from '../link/private-files.ts'
 import { label } from '../shared/fields.ts'
 import { plan } from '../shared/plan.ts'
@@ -55,12 +57,13 @@ export function setAnswerDue(dir: string, { id }: Question, isDue: boolean): voi
 export const hasKeptRefusal = (dir: string, question: Question): boolean =>
   existsSync(pathOf(dir, question.id, 'due')) && !hasState(dir, question, 'open')
 
-const readDetails = (dir: string, id: string) => (existsSync(pathOf(dir, id, 'json')) ? readChecked(details, pathOf(dir, id, 'json')) : {})
+const readDetails = (dir: string, id: string) =>
+  existsSync(pathOf(dir, id, 'json')) ? readChecked(approvalFormat, details, pathOf(dir, id, 'json')) : {}
 
 /** Changes what a question covers, but not its state. */
 export function writeDetails(dir: string, { id, text: _, ...more }: Question): void {
   makePrivateFolder(join(dir, 'approvals'))
-  replaceFile(pathOf(dir, id, 'json'), Buffer.from(JSON.stringify({ ...readDetails(dir, id), ...more })))
+  replaceFile(pathOf(dir, id, 'json'), Buffer.from(JSON.stringify({ ...headOf(approvalFormat), ...readDetails(dir, id), ...more })))
 }
 
 export function writeQuestion(dir: string, question: Question, state: State): void {

@@ -14,7 +14,7 @@ import type { Task } from './task.ts'
 type Job = RequestFor<'train' | 'score' | 'profile'>
 type Graph = Network['model'] | undefined
 
-/** The approvals of 0.4.0 name no share. They hold for its default, in tenths. */
+/** An id leaves out this share, in tenths. Stored approvals are named by their ids, so it must not follow the default of `--test`. */
 const usualHeldOut = 2
 
 const idOf = (kind: readonly unknown[], heldOut: number): string =>
@@ -24,8 +24,8 @@ const namesIn = ({ table, columns, target }: Selection): unknown => [table, colu
 
 /** With differential privacy, even a failure could reveal a row, so any change of the categories or the preprocessing is a new kind. */
 function usedIn(job: RequestFor<'train' | 'score'>): unknown {
-  const { table, columns, target, epsilon, preparation } = job
-  return epsilon === undefined ? namesIn(job) : [table, columns, target, epsilon, effectOf(preparation)]
+  const { table, columns, target, epsilon } = job
+  return epsilon === undefined ? namesIn(job) : [table, columns, target, epsilon, effectOf(job)]
 }
 
 function rowsText({ columns, epsilon, heldOut }: Selection, graph?: Graph): string {

@@ -1,10 +1,12 @@
 /** The memory of a site: which rows it has used with which members. It has only sketches of the rows, and never leaves. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import * as v from 'valibot'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { headOf } from '../../stored/format.ts'
+import { otherUses, useFormat } from '../../stored/site.ts'
 import { member } from '../link/identity.ts'
 import { makePrivateFolder, readChecked } from '../link/private-files.ts'
 import type { RowSet, SetName } from './row-sets.ts'
@@ -14,10 +16,10 @@ const use = v.object({
   /** The hash of the used rows, with all columns of the file. */
   rowsHash: v.string(),
   rows: v.number(),
-  /** Version 0.4.0 kept neither the table nor the members. */
+  /** The table and the members are absent if they are unknown. */
   table: v.optional(v.string()),
   members: v.optional(v.array(member)),
-  /** False with differential privacy, and for 0.4.0. */
+  /** Whether there are sketches of the rows. A private job has none. */
   hasSets: v.boolean(),
   /** The risks that the owner had to accept. */
   risks: v.array(v.object({ id: v.string(), text: v.string() })),
@@ -25,17 +27,10 @@ const use = v.object({
 export type Use = v.InferOutput<typeof use>
 
 const pathOf = (dir: string, name = ''): string => join(dir, 'uses', name)
-const namesIn = (folder: string): string[] => (existsSync(folder) ? readdirSync(folder) : [])
 
 export function earlierUses(dir: string): Use[] {
-  const names = namesIn(pathOf(dir)).filter((name) => /^[\da-f]+\.json$/.test(name))
-  return [...releasedUses(dir), ...names.map((name) => readChecked(use, pathOf(dir, name)))]
-}
-
-/** Version 0.4.0 wrote four bytes for each row, into a file that is named by their hash. */
-function releasedUses(dir: string): Use[] {
-  const folder = join(dir, 'rows')
-  return namesIn(folder).map((id) => ({ id, rowsHash: id, rows: statSync(join(folder, id)).size / 4, hasSets: false, risks: [] }))
+  const names = (existsSync(pathOf(dir)) ? readdirSync(pathOf(dir)) : []).filter((name) => /^[\da-f]+\.json$/.test(name))
+  return [...otherUses(dir), ...names.map((name) => readChecked(useFormat, use, pathOf(dir, name)))]
 }
 
 /** The file of the sets has one line of JSON with their names and lengths, and then their sketches. */
@@ -44,7 +39,7 @@ export function rememberUse(dir: string, used: Use, sets: readonly RowSet[]): vo
   const index = JSON.stringify(sets.map(({ name, sketches }) => [name, sketches.map(({ length }) => length)]))
   const bytes = Buffer.concat([Buffer.from(`${index}\n`), ...sets.flatMap(({ sketches }) => sketches.map((each) => bytesOf(each)))])
   replaceFile(pathOf(dir, `${used.id}.sets`), gzipSync(bytes, { level: 1 }))
-  replaceFile(pathOf(dir, `${used.id}.json`), Buffer.from(JSON.stringify(used)))
+  replaceFile(pathOf(dir, `${used.id}.json`), Buffer.from(JSON.stringify({ ...headOf(useFormat), ...used })))
 }
 
 export function readSets(dir: string, { id }: Use): RowSet[] {

@@ -10,10 +10,10 @@ import { requireQuery } from '../../data/remote/local-copy.ts'
 import { remoteKind } from '../../data/remote/remote-source.ts'
 import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { asText, digestOf, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
-import { makePrivateFolder, writePrivate, writeSecrets } from '../link/private-files.ts'
+import { makePrivateFolder, writeSecrets } from '../link/private-files.ts'
 import { Line } from './line.ts'
 import { readTable, type TableSource, usualReading } from './read-table.ts'
-import { completeRules, type GivenRules, readRules, rulesPath } from './rules.ts'
+import { completeRules, type GivenRules, readRules, rulesPath, writeRules } from './rules.ts'
 import { aborted } from './serve-site.ts'
 import { hasSite, readSite, siteFolder, writeSite } from './site-folder.ts'
 import { usualColumns, usualPerson } from './usual-columns.ts'
@@ -51,7 +51,7 @@ export async function setUpSite(invitation: string, { name, tables, query, home,
   }
   makePrivateFolder(dir)
   if (!known) writeSecrets(dir, new KeyPair(), { login: newToken() })
-  writePrivate(rulesPath(dir), completeRules(rules))
+  writeRules(dir, rules)
   note(`the site offers ${joinWords(Object.keys(rules.tables))}; to change its tables and columns, edit ${rulesPath(dir)}`)
   if (!hasJoined) writeSite(dir, { ...known, name, contact, invitation: secret })
   return dir

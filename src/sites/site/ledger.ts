@@ -11,7 +11,7 @@ import { refuseUnless, type Rules } from './rules.ts'
 const ledger = v.array(v.strictObject({ noise: v.number(), sampleRate: v.number(), steps: count }))
 
 const pathOf = (dir: string): string => join(dir, 'ledger.json')
-const entriesIn = (dir: string): NoisySteps[] => (existsSync(pathOf(dir)) ? readChecked(ledger, pathOf(dir)) : [])
+const entriesIn = (dir: string): NoisySteps[] => (existsSync(pathOf(dir)) ? readChecked(undefined, ledger, pathOf(dir)) : [])
 
 /** The epsilon that the site has spent so far. */
 export const spentEpsilon = (dir: string, { delta }: Rules): number => epsilonOfAll(entriesIn(dir), delta)

@@ -117,7 +117,7 @@ export class OwnTable {
     if (!this.persons) this.#firstIds ??= firstIds(path, this.file, this.#places, this.ids)
   }
 
-  /** All that decides the values of these rows, for the hash of a checkpoint. Checkpoints of 0.4.0 have only the ids in theirs. */
+  /** All that decides the values of these rows, for the hash of a checkpoint. Without rules that change them, the ids suffice. */
   contents(rows: Int32Array): (string | Uint8Array)[] {
     const { person, rename, words, scale } = this.#rules
     const isPlain = !(person ?? rename ?? words ?? scale) && !this.#firstIds?.some((id, row) => id !== this.ids[row])

@@ -5,6 +5,8 @@ import * as v from 'valibot'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { isPageWithoutScripts } from '../../base/text/page.ts'
 import { readProfile, saveProfile } from '../../estimators/trust/profile.ts'
+import { headOf } from '../../stored/format.ts'
+import { modelCountFormat, receiptFormat } from '../../stored/site.ts'
 import { makePrivateFolder, readChecked, writePrivate } from '../link/private-files.ts'
 import { modelFiles, reportFile } from '../shared/delivery.ts'
 import type { RequestFor } from '../shared/request.ts'
@@ -21,12 +23,13 @@ export interface ReceivedModel extends v.InferOutput<typeof receipt> {
 }
 
 const tallyPath = (dir: string): string => join(dir, 'models.json')
-const readTally = (dir: string) => (existsSync(tallyPath(dir)) ? readChecked(tally, tallyPath(dir)) : { trained: 0, received: 0 })
+const readTally = (dir: string) =>
+  existsSync(tallyPath(dir)) ? readChecked(modelCountFormat, tally, tallyPath(dir)) : { trained: 0, received: 0 }
 
 /** A site accepts one model for each training, so that the coordinator cannot fill its disk. */
 export function expectModel(dir: string): void {
   const { trained, received } = readTally(dir)
-  writePrivate(tallyPath(dir), { trained: trained + 1, received })
+  writePrivate(tallyPath(dir), { ...headOf(modelCountFormat), trained: trained + 1, received })
 }
 
 /** The oldest comes first. */
@@ -35,7 +38,11 @@ export function receivedModels(site: string): ReceivedModel[] {
   const folders = (existsSync(parent) ? readdirSync(parent) : []).map((name) => join(parent, name))
   return folders
     .filter((dir) => existsSync(join(dir, receiptFile)))
-    .map((dir) => ({ ...readChecked(receipt, join(dir, receiptFile)), dir, report: [join(dir, reportFile)].find(existsSync) }))
+    .map((dir) => ({
+      ...readChecked(receiptFormat, receipt, join(dir, receiptFile)),
+      dir,
+      report: [join(dir, reportFile)].find(existsSync),
+    }))
     .sort((a, b) => a.time.localeCompare(b.time))
 }
 
@@ -53,8 +60,8 @@ export function receiveModel(site: string, { name, files }: RequestFor<'deliver'
   rmSync(unfinished, { recursive: true, force: true })
   for (const [file, bytes] of Object.entries(files)) replaceFile(join(unfinished, file), bytes)
   addCaution(unfinished, rules)
-  writePrivate(join(unfinished, receiptFile), { name, time: new Date().toISOString(), hash })
-  writePrivate(tallyPath(site), { trained, received: received + 1 })
+  writePrivate(join(unfinished, receiptFile), { ...headOf(receiptFormat), name, time: new Date().toISOString(), hash })
+  writePrivate(tallyPath(site), { ...headOf(modelCountFormat), trained, received: received + 1 })
   const dir = join(site, 'models', `${received + 1}-${name.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60)}`)
   makePrivateFolder(join(site, 'models'))
   renameSync(unfinished, dir)

@@ -24,7 +24,7 @@ export interface RiskContext {
   readonly members: readonly Member[]
   /** Keys the ids. Otherwise an id would confirm a guess of the rows. */
   readonly secret: Uint8Array
-  /** Whether the members have changed since the jobs of 0.4.0. */
+  /** Whether the members have changed since the uses that name none. */
   readonly hasNewMembers: boolean
 }
 

@@ -3,8 +3,10 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { ConfigError } from '../../base/errors.ts'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
+import { headOf } from '../../stored/format.ts'
+import { rulesFormat } from '../../stored/site.ts'
 import { name } from '../link/identity.ts'
-import { readChecked } from '../link/private-files.ts'
+import { readChecked, writePrivate } from '../link/private-files.ts'
 import { offeredSystems } from '../shared/offered.ts'
 import { count, finite, label, list, most } from '../shared/fields.ts'
 
@@ -93,15 +95,19 @@ export const rulesPath = (dir: string): string => join(dir, 'rules.json')
 
 /** @throws {ConfigError} with the field that is wrong */
 export function readRules(dir: string): Rules {
-  const read = readChecked(rules, rulesPath(dir), adviceFor)
+  const read = readChecked(rulesFormat, rules, rulesPath(dir), adviceFor)
   const ids = offeredSystems().map(({ id }) => id)
   const unknown = read.systems === 'any' ? undefined : read.systems.find((id) => !ids.includes(id))
   if (unknown === undefined) return read
   throw new ConfigError(`${rulesPath(dir)}: unknown system '${unknown}' — expected some of ${ids.join(', ')}`)
 }
 
-/** Adds the defaults, so that the owner sees every rule in the file. */
 export const completeRules = (given: GivenRules): Rules => v.parse(rules, given)
+
+/** Adds the defaults, so that the owner sees every rule in the file. */
+export function writeRules(dir: string, given: GivenRules): void {
+  writePrivate(rulesPath(dir), { ...headOf(rulesFormat), ...completeRules(given) })
+}
 
 /** An error whose text may leave the site. Any other error may quote a cell or a path, so the coordinator learns only that there was one. */
 export class Refusal extends ConfigError {}

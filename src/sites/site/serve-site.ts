@@ -46,7 +46,7 @@ export async function serveSite(dir: string, options: ServeOptions): Promise<voi
   readRules(dir)
   if (isLocked(dir)) throw new ConfigError('site run: this site is running already (stop it with Ctrl-C in its terminal)')
   using _ = lockFolder(dir)
-  const site = { ...before, trusted, firstTrusted: before.firstTrusted ?? before.trusted ?? trusted }
+  const site = { ...before, trusted, firstTrusted: before.firstTrusted ?? trusted }
   writeSite(dir, site)
   for (const name of existsSync(runsFolder(dir)) ? readdirSync(runsFolder(dir)) : []) {
     const path = join(runsFolder(dir), name)

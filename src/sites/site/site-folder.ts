@@ -3,6 +3,8 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { ConfigError } from '../../base/errors.ts'
+import { headOf } from '../../stored/format.ts'
+import { siteFormat } from '../../stored/site.ts'
 import { contact, name, requireName, token } from '../link/identity.ts'
 import { homeFolder, readChecked, writePrivate } from '../link/private-files.ts'
 
@@ -15,7 +17,7 @@ const state = v.object({
   usedInvitation: v.optional(token),
   /** The fingerprint of the group that the owner has confirmed. */
   trusted: v.optional(v.string()),
-  /** The earliest one that is known. The jobs of 0.4.0 do not name their members, so it stands for those. */
+  /** The earliest one that is known. It stands for the members of the uses that name none. */
   firstTrusted: v.optional(v.string()),
 })
 export type SiteState = v.InferOutput<typeof state>
@@ -24,8 +26,8 @@ const pathOf = (dir: string): string => join(dir, 'site.json')
 
 export const siteFolder = (group: string, home?: string): string => join(homeFolder(home), 'sites', requireName('group', group))
 export const hasSite = (dir: string): boolean => existsSync(pathOf(dir))
-export const readSite = (dir: string): SiteState => readChecked(state, pathOf(dir))
-export const writeSite = (dir: string, content: SiteState): void => writePrivate(pathOf(dir), content)
+export const readSite = (dir: string): SiteState => readChecked(siteFormat, state, pathOf(dir))
+export const writeSite = (dir: string, content: SiteState): void => writePrivate(pathOf(dir), { ...headOf(siteFormat), ...content })
 
 /** The folder of this user's site in a group. @param group - May be left out if there is only one @throws {ConfigError} if there is none */
 export function findSite(group: string | undefined): string {
@@ -33,8 +35,12 @@ export function findSite(group: string | undefined): string {
   const groups = (existsSync(parent) ? readdirSync(parent) : []).filter((each) => hasSite(join(parent, each)))
   if (groups.length === 0) throw new ConfigError(`site: ${parent} has no site (start with tutti site join INVITATION)`)
   const chosen = group ?? (groups.length === 1 ? groups[0] : undefined)
-  if (chosen !== undefined && groups.includes(chosen)) return join(parent, chosen)
-  throw new ConfigError(
-    `site: ${group === undefined ? 'there are several groups' : `unknown group ${group}`} — expected --group ${groups.join(' or ')}`,
-  )
+  if (chosen === undefined || !groups.includes(chosen))
+    throw new ConfigError(
+      `site: ${group === undefined ? 'there are several groups' : `unknown group ${group}`} — expected --group ${groups.join(' or ')}`,
+    )
+  const dir = join(parent, chosen)
+  // This refuses a newer folder, whose files without a head could be misread.
+  readSite(dir)
+  return dir
 }

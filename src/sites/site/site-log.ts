@@ -5,6 +5,8 @@ import { createInterface } from 'node:readline'
 import { objectIn } from '../../base/files/object-in.ts'
 import { writeError } from '../../base/files/replace-file.ts'
 import { counted, formatBytes } from '../../base/text/format.ts'
+import { upgraded } from '../../stored/format.ts'
+import { logEntryFormat } from '../../stored/site.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
 import type { Request } from '../shared/request.ts'
 import { requestDetails } from './request-text.ts'
@@ -17,8 +19,8 @@ export interface LogEntry {
   readonly bytes?: number
   /** The content of a message that is neither masked nor a model. */
   readonly content?: object
-  /** A whole request, in which each long list of numbers is replaced by its length. */
-  readonly request?: Request
+  /** A whole request, in which each long list of numbers is replaced by its length. At least its `epsilon` is known. */
+  readonly request?: Request | { readonly epsilon?: number }
   readonly members?: readonly string[]
   /** The name of the coordinator's run folder, or else the id of the training. */
   readonly run?: string | undefined
@@ -81,8 +83,8 @@ export function entryFor(message: FromSite, bytes: number): Omit<LogEntry, 'time
 async function* readLog(dir: string): AsyncGenerator<LogEntry> {
   if (!existsSync(logPath(dir))) return
   for await (const line of createInterface({ input: createReadStream(logPath(dir)) })) {
-    const entry = objectIn(line) as LogEntry | undefined
-    if (entry) yield entry
+    const entry = objectIn(line)
+    if (entry) yield upgraded<LogEntry>(logEntryFormat, entry, logPath(dir))
   }
 }
 
@@ -90,10 +92,9 @@ async function* readLog(dir: string): AsyncGenerator<LogEntry> {
 export async function countExactRequests(dir: string): Promise<Record<'trainings' | 'others', number>> {
   const counts = { trainings: 0, others: 0 }
   let pending: keyof typeof counts | undefined
-  for await (const { text, sent, request } of readLog(dir)) {
+  for await (const { text, sent, request = {} } of readLog(dir)) {
     if (text.startsWith('request: ')) {
-      // The entries of 0.4.0 have only their text.
-      const isExact = request ? !('epsilon' in request) : !text.includes('with differential privacy')
+      const isExact = !('epsilon' in request)
       const kind = text.startsWith('request: train ') ? 'trainings' : 'others'
       pending = isExact && !/, from step \d+$/.test(text) ? kind : undefined
     } else if (pending && sent === 'term') {

@@ -15,7 +15,7 @@ import { automatic } from '../../../run/options/spec.ts'
 import { deliverAfterRun, runNameOf } from '../../../sites/coordinator/deliver.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import { rowsForWorkload, runGroupNetwork } from '../../../sites/coordinator/group-network.ts'
-import { isLegacyRun, workloadAtSites } from '../../../sites/coordinator/site-defaults.ts'
+import { defaultsOf, workloadAtSites } from '../../../sites/coordinator/site-defaults.ts'
 import { defaultNetworkSystem } from '../../../sites/coordinator/train-network.ts'
 import { offeredSystem } from '../../../sites/shared/offered.ts'
 import type { AnySystem } from '../../../systems/define.ts'
@@ -79,7 +79,7 @@ export async function runAtSites(
   const system = offeredSystem((settings.system ?? automatic) === automatic ? defaultNetworkSystem(table) : settings.system!)
   const trained = writes && !labelled ? languageModelAt(table, opened, settings) : opened
   const { workload: pooled, model } = await workloadOf(settings, await rowsForWorkload(table), system, trained)
-  const workload = workloadAtSites(table, pooled, system, isLegacyRun(flags.resume))
+  const workload = workloadAtSites(table, pooled, system, defaultsOf(flags.resume))
   const dir = flags.out ?? flags.resume ?? defaultRunFolder(`${system.id}-${workload.id}`, new Date())
   claimRunFolder(dir, flags)
   output.watcher?.onFolder(dir, { ...settings })
