@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { packageCommit } from '../../base/files/package-commit.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { cacheFolder } from '../../base/files/search-path.ts'
+import { benchmarkFormat } from '../../stored/benchmark.ts'
+import { headOf, upgraded } from '../../stored/format.ts'
 import type { BenchRow } from './bench.ts'
 
 interface Saved {
@@ -22,9 +24,8 @@ export class UnfinishedBenchmark {
 
   constructor(name: string) {
     this.file = join(cacheFolder(), 'bench', `${name.replaceAll(/[^\w-]+/g, '-')}.json`)
-    const saved = existsSync(this.file) ? (JSON.parse(readFileSync(this.file, 'utf8')) as Saved | BenchRow[]) : []
-    // Version 0.4.0 saved only the rows.
-    const { rows, commits } = Array.isArray(saved) ? { rows: saved, commits: [] } : saved
+    const saved = existsSync(this.file) && upgraded<Saved>(benchmarkFormat, JSON.parse(readFileSync(this.file, 'utf8')), this.file)
+    const { rows, commits }: Saved = saved || { rows: [], commits: [] }
     const own = packageCommit()
     this.kept = rows
     this.commits = own === undefined || commits.includes(own) ? commits : [...commits, own]
@@ -34,7 +35,7 @@ export class UnfinishedBenchmark {
   save(rows: readonly BenchRow[]): void {
     const later = this.kept.filter((kept) => !rows.some((each) => nameOf(each) === nameOf(kept)))
     const saved: Saved = { rows: [...rows, ...later], commits: this.commits }
-    replaceFile(this.file, new TextEncoder().encode(JSON.stringify(saved)))
+    replaceFile(this.file, new TextEncoder().encode(JSON.stringify({ ...headOf(benchmarkFormat), ...saved })))
   }
 
   remove(): void {

@@ -5,11 +5,13 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import type { MachineInfo } from '../../engine/records/record.ts'
 import type { RunRow } from '../../engine/records/summary.ts'
+import { upgradedIfOwn } from '../../stored/format.ts'
+import { partFormat } from '../../stored/suite.ts'
 import type { CompareCase } from '../compare/spec.ts'
 import { isClassical } from '../compare/verdict/case.ts'
 import { writeText } from '../publish/write-files.ts'
 import { tableGroup } from './entries.ts'
-import { type Preset, suiteVersion } from './presets.ts'
+import type { Preset } from './presets.ts'
 
 /** A case without a run. */
 export interface Missing extends Pick<CompareCase, 'group' | 'workload' | 'fabric' | 'workers' | 'rows' | 'seed'> {
@@ -19,9 +21,26 @@ export interface Missing extends Pick<CompareCase, 'group' | 'workload' | 'fabri
   readonly isPostponed?: boolean
 }
 
+/** How the runs of an earlier version of the suite differ from today's. */
+export interface Differences {
+  /** By id. A `flaw` keeps the runs from testing the statement, so it makes the outcome unclear, whatever they show. */
+  readonly experiments?: Readonly<Record<string, { readonly method?: string; readonly flaw?: string }>>
+  /** The compressing systems of the experiment `network`, and whether it lacks the run on one worker. */
+  readonly compressors?: readonly string[]
+  readonly lacksOneWorker?: boolean
+  /** Whether the experiment `scaling` has only forecasts. */
+  readonly lacksScalingToTarget?: boolean
+  /** Whether the train clock of k-means started after the seeding. */
+  readonly omitsSeeding?: boolean
+  /** Whether no system had chosen settings. */
+  readonly usesOnlyDefaults?: boolean
+}
+
 export interface PartFile {
   readonly form: 'tutti-suite'
+  /** The version of the suite that has measured the runs. */
   readonly version: number
+  readonly differences?: Differences
   readonly preset: Preset
   readonly part: string
   /** The version of tutti. */
@@ -67,15 +86,11 @@ export function writePart(out: string, { missing, rows, ...head }: PartFile): vo
 }
 
 function readPart(path: string): PartFile {
-  const part = objectIn(readFileSync(path, 'utf8')) as Partial<PartFile> | undefined
-  if (part?.form !== 'tutti-suite' || !Number.isInteger(part.version) || ![part.rows, part.missing, part.machines].every(Array.isArray))
+  const saved = objectIn(readFileSync(path, 'utf8'))
+  const part = upgradedIfOwn<PartFile>(partFormat, saved, path)
+  if (!part || !saved?.['version'] || ![part.rows, part.missing, part.machines].every(Array.isArray))
     throw new DataError(`suite: ${path} is damaged — expected the results of a part (remove it, and repeat tutti suite run)`, { path })
-  if (part.version! < 1 || part.version! > suiteVersion)
-    throw new DataError(
-      `suite: ${path} has unknown targets or recipes — expected version 1 to ${suiteVersion} of the suite, got ${part.version} (upgrade tutti)`,
-      { path },
-    )
-  return part as PartFile
+  return { ...part, version: saved['version'] as number }
 }
 
 /** The parts in a folder, if it has any. @throws {DataError} if a file is damaged or of a later version */

@@ -75,7 +75,7 @@ export function buildSuiteReport(parts: readonly PartFile[]): SuiteReport {
 
 function resultsOf(parts: readonly PartFile[]): Results {
   const [rows, missing] = [parts.flatMap((part) => part.rows), parts.flatMap((part) => part.missing)]
-  return new Results(groupCases(rows), missing, tolerance.order, parts[0]!.version)
+  return new Results(groupCases(rows), missing, tolerance.order, parts[0]!.version, parts[0]!.differences)
 }
 
 /** Finds the part of each run. A table may show a copy of a run with other times, which keeps its id. */
@@ -116,7 +116,7 @@ function progressOf(experiment: Experiment, results: Results): number {
 function answerOf(experiment: Experiment, results: Results, preset: Preset): Answer {
   const { version } = results
   const { id, statement, surveys, basis, judge } = experiment
-  const { method = experiment.method, flaw } = experiment.earlier?.[version] ?? {}
+  const { method = experiment.method, flaw } = results.differences.experiments?.[id] ?? {}
   const unclear = (sentence: string): Answer => ({ id, statement, surveys, method, basis, outcome: 'unclear', sentence, version })
   const absent = results.missing.filter((run) => isUsedBy(experiment, run))
   if (preset === 'smoke') return unclear('The preset smoke is too small for a verdict.')

@@ -22,6 +22,7 @@ import { baselineOf, tableGroup } from './entries.ts'
 import type { Results } from './experiments/experiment.ts'
 import { fateOfSystem } from './experiments/faults.ts'
 import { stopsAtTarget, withFinalScore } from './final-score.ts'
+import type { Differences } from './part-file.ts'
 
 /** A configuration in the table. A baseline has no `baseline` itself. */
 export interface SystemRow extends Standing {
@@ -132,7 +133,7 @@ function notesOf(row: SystemRow, all: readonly SystemRow[]): string | undefined 
   return notes.filter(Boolean).join(', ') || undefined
 }
 
-function captionOf(rows: readonly Standing[], version: number): string {
+function captionOf(rows: readonly Standing[], { omitsSeeding }: Differences): string {
   const texts = groupBy(rows, ({ of }) => of).map(([{ of }]) => {
     const goal = of.target === undefined ? '' : `, target ${formatMetric(of.metricName, of.target)}`
     const size = of.rows > 0 ? `${counted(of.rows, 'row')}, ` : ''
@@ -145,7 +146,7 @@ function captionOf(rows: readonly Standing[], version: number): string {
       'For lenet-5/mnist, synchronous systems stop at the target after seed 1, so only that seed gives their final score.',
     rows.some(({ of }) => of.workload === 'seq2seq/multi30k' && of.target === undefined) && 'seq2seq/multi30k runs only its first steps.',
     onMpi.length > 0 && onMpi.every(({ seed }) => seed === 1) && 'Processes ran with one seed.',
-    version === 1 && runs.some(({ workload }) => workload.startsWith('kmeans/')) && 'The train times of km-lloyd leave out its seeding.',
+    omitsSeeding && runs.some(({ workload }) => workload.startsWith('kmeans/')) && 'The train times of km-lloyd leave out its seeding.',
   ]
   return [`${texts.join('; ')}.`, ...notes.filter(Boolean)].join(' ')
 }
@@ -189,18 +190,19 @@ export function systemsSection(results: Results): Section {
     family: own[0].system.family,
     rows: withBaselines(own, all),
   }))
+  const chosen = results.differences.usesOnlyDefaults ? '' : ' Only fcm-dist and mlp-adam get settings that were chosen on another seed.'
   return {
     name: 'systems',
     title: 'Every system beside its baseline',
     sentences: [
-      'All systems on a workload get the same rows, model, budget and seeds, and keep their default options. From version 2 on, fcm-dist and mlp-adam get settings that were chosen on another seed. Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.',
+      `All systems on a workload get the same rows, model, budget and seeds, and keep their default options.${chosen} Times and bytes count until the target, or for the whole budget if the workload has none. Shorter runs give the earlier scores of a classical model.`,
       'A time is the median over the seeds, with its range; agents have the interquartile mean, with its 95 % interval. A run that fails or misses the target counts as infinitely long. The total time includes the start. A speed-up is the geometric mean of the ratios for each seed, so it can differ from the ratio of the medians. It leaves out noisy runs if two seeds remain. A question mark means that the runs are too few, too short or too noisy to decide, and three seeds are no test of significance.',
       'A worker is without a core while other threads use it, mostly V8’s compiler. If the workers fill all cores, this can make a run of a few seconds slower than its baseline, which leaves a core free.',
       '“Same model” marks a system that learns the same as its baseline, so that only its speed can differ. “Unbeaten” means that no other system on the workload is better in time, score and bytes together. There is no overall rank.',
     ],
     tables: families.map(({ family, rows }) =>
       tableOf(
-        { name: nameOf('systems', family), title: titleOf(family), caption: captionOf(rows, results.version), runs: runsOf(rows) },
+        { name: nameOf('systems', family), title: titleOf(family), caption: captionOf(rows, results.differences), runs: runsOf(rows) },
         rows,
         columns,
       ),

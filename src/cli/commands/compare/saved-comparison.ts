@@ -6,6 +6,8 @@ import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
 import type { Format } from '../../../experiments/publish/formats.ts'
 import { portableSource } from '../../../data/remote/remote-source.ts'
+import { comparisonFormat } from '../../../stored/comparison.ts'
+import { headOf, upgraded } from '../../../stored/format.ts'
 import { notResumable, settingsText } from '../../files/record-folder.ts'
 import { type CompareSettings, parseSystem } from '../../options/compare-options.ts'
 import { settingsOver } from '../../options/run-options.ts'
@@ -32,7 +34,13 @@ export interface History {
   readonly formats: readonly Format[]
 }
 
-const savedIn = (dir: string) => (existsSync(join(dir, file)) ? objectIn(readFileSync(join(dir, file), 'utf8')) : undefined)
+function savedIn(dir: string): Readonly<Record<string, unknown>> | undefined {
+  const path = join(dir, file)
+  const found = existsSync(path) ? objectIn(readFileSync(path, 'utf8')) : undefined
+  if (!found) return undefined
+  const { form: _, version: __, ...saved } = upgraded(comparisonFormat, found, path)
+  return saved
+}
 
 /** Adds a call to the history of a folder, so that the report shows all commands, and no exported file is outdated. */
 export function extendedHistory(dir: string, call: History): History {
@@ -44,7 +52,7 @@ export function extendedHistory(dir: string, call: History): History {
 /** @param defaults - The lists that the settings leave to the library, so that a later call can extend them */
 export function rememberComparison(dir: string, settings: CompareSettings, defaults: CompareSettings, history: History): void {
   const { minutes: _, retryFailed: __, ...lasting } = withAbsolutePaths({ ...defaults, ...settings })
-  replaceFile(join(dir, file), Buffer.from(settingsText({ ...lasting, history })))
+  replaceFile(join(dir, file), Buffer.from(settingsText({ ...headOf(comparisonFormat), ...lasting, history })))
 }
 
 /** The saved settings with the given ones. A given list extends the saved list, and any other setting replaces the saved one. */

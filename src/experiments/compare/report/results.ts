@@ -3,15 +3,13 @@ import { present } from '../../../base/present.ts'
 import { warningsOf } from '../verdict/warnings.ts'
 import type { MachineInfo, RunRecord } from '../../../engine/records/record.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
+import { resultsFormat } from '../../../stored/comparison.ts'
 import { type Case, type Cell, type ComparedParadigm, comparedParadigms, paradigms } from '../verdict/case.ts'
 import { type Skipped, whyMissing } from '../verdict/missing.ts'
 import { amongWays, type Chosen } from '../verdict/contest.ts'
 import type { JudgedCase, JudgedContest } from '../verdict/judge.ts'
 import { type OverallVerdict, overallVerdicts } from '../verdict/overall.ts'
 import type { Verdict } from '../verdict/verdict.ts'
-
-/** The version of {@link ResultsDocument}. Increase it if the meaning of a field changes. */
-export const resultsVersion = 1
 
 /**
  * The content of `results.json`: everything in the report, as data. Times are in seconds, sizes in bytes, and shares and efficiencies are
@@ -79,8 +77,8 @@ export function resultsDocument(
   const starts = records.map((record) => record.config.startedAt).sort()
   const machines = uniqueMachines(records)
   return {
-    form: 'tutti-results',
-    version: resultsVersion,
+    form: resultsFormat.kind,
+    version: resultsFormat.version,
     tutti: records[0]?.config.version ?? '',
     title: options.title,
     startedAt: starts[0] ?? '',

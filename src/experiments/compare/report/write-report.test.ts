@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { tempFolder } from '../../../../tests/temp-folder.ts'
 import { defaultComparison, presetRuns } from '../../../../tests/compare/synthetic-comparison.ts'
 import { syntheticRecord } from '../../../../tests/compare/synthetic-record.ts'
-import { type ResultsDocument, resultsVersion } from './results.ts'
+import type { ResultsDocument } from './results.ts'
 import { buildReport, writeReport } from './write-report.ts'
 
 const folder = tempFolder('report')
@@ -22,7 +22,7 @@ describe('writeReport', () => {
     const results = JSON.parse(await readFile(written.resultsPath, 'utf8')) as ResultsDocument
     expect(page).toContain('document.title += "!"')
     expect(page).not.toMatch(/(src|href)="(https?:)?\/\//)
-    expect(results).toMatchObject({ form: 'tutti-results', version: resultsVersion, tutti: '0.1.0' })
+    expect(results).toMatchObject({ form: 'tutti-results', version: 1, tutti: '0.1.0' })
     expect(results.rows.map((row) => row.id)).toEqual(records.map((record) => record.config.id))
     expect(results.cases.map((entry) => [entry.workload, entry.rows, entry.verdicts.length])).toEqual([
       ['lenet-5/mnist', 60_000, 6],

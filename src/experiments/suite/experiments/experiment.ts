@@ -5,7 +5,7 @@ import { type Clock, race, type Standing, standingsOf } from '../../compare/answ
 import type { CompareCase } from '../../compare/spec.ts'
 import type { Case, Cell } from '../../compare/verdict/case.ts'
 import { type Basis, clockOf, type Line, type Section } from '../../publish/section.ts'
-import type { Missing } from '../part-file.ts'
+import type { Differences, Missing } from '../part-file.ts'
 import { suiteVersion } from '../presets.ts'
 
 /** Undefined if the runs do not decide. */
@@ -18,11 +18,6 @@ export interface Experiment {
   readonly surveys: readonly ('algorithms' | 'principles' | 'efficiency')[]
   /** The set-up, and the condition under which the statement is confirmed. */
   readonly method: string
-  /**
-   * How earlier versions of the suite differ. A `flaw` keeps their runs from testing the statement, so it makes the outcome unclear,
-   * whatever they show.
-   */
-  readonly earlier?: Readonly<Record<number, { readonly method?: string; readonly flaw?: string }>>
   /** The bases of the numbers that decide, such as `measured and simulated`. */
   readonly basis: string
   /** The part that runs its cases. It has none if it uses only the runs of the table. */
@@ -56,12 +51,14 @@ export class Results {
   /** The margin of simulated times: a smaller relative difference decides nothing. */
   readonly error: number
   readonly version: number
+  readonly differences: Differences
 
-  constructor(cases: readonly Case[], missing: readonly Missing[], error: number, version = suiteVersion) {
+  constructor(cases: readonly Case[], missing: readonly Missing[], error: number, version = suiteVersion, differences: Differences = {}) {
     this.cases = cases
     this.missing = missing
     this.error = error
     this.version = version
+    this.differences = differences
   }
 
   /** The cases of a group, or of all groups of an experiment. */

@@ -16,7 +16,6 @@ export const hybrid: Experiment = {
   surveys: ['principles', 'efficiency'],
   method:
     'Sixteen simulated workers train a narrow VGG on 16, 4 and 2 hosts at 1 Gbit/s, with bsp. On 16 hosts, they also use tp, which splits every layer, and owt, which combines both. The statement is confirmed if fewer bytes cross the network in no more time: with 4 hosts against 16, and with owt against both others. Times within the margin of a fifth decide nothing.',
-  earlier: { 1: { flaw: 'These runs have only one seed, so they decide nothing.' } },
   basis: 'simulated',
   part: 'hybrid',
   secondsPerRun: 16,

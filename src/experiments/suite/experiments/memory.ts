@@ -47,7 +47,6 @@ export const memory: Experiment = {
   statement: 'Data beyond the memory of one machine needs distribution.',
   surveys: ['principles', 'efficiency'],
   method: `Five steps of boosting run on ${sizes}. K-means runs on the largest size, with one seed. ${rule}`,
-  earlier: { 1: { method: `Five steps of k-means and boosting run on ${sizes}. ${rule}` } },
   basis: 'measured',
   part: 'memory',
   secondsPerRun: 80,

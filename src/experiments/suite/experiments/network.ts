@@ -19,9 +19,8 @@ const find = (results: Results, group: string, system: string): Standing =>
 
 const secondsText = (standing: Standing): string => timeText(timeOf(standing).value)
 
-/** Version 1 has no run on one worker. */
 const aloneText = (results: Results): string =>
-  results.version === 1 ? '' : `; one worker needs ${secondsText(find(results, slow, 'solo'))}`
+  results.differences.lacksOneWorker ? '' : `; one worker needs ${secondsText(find(results, slow, 'solo'))}`
 
 const networkRule =
   'The statement is confirmed if bsp reaches 97 % later on the slower link, and a system that compresses is faster than bsp there, both by the margin of a fifth.'
@@ -31,12 +30,6 @@ export const network: Experiment = {
   statement: 'Traffic delays distributed learning, and compression helps.',
   surveys: ['algorithms', 'principles', 'efficiency'],
   method: `All compressors and six other systems train LeNet-5 for at most two epochs on eight simulated workers, at 1 Gbit/s and at 100 Mbit/s, beside one worker. A synchronous system learns the same on every link, so it trains only on the slower one, and a short run gives the time of its steps on the other. ${networkRule}`,
-  earlier: {
-    1: {
-      method: `Eight systems train LeNet-5 for two epochs on eight simulated workers, at 1 Gbit/s and at 100 Mbit/s. ${networkRule}`,
-      flaw: 'The verdict on compression is withdrawn, because these runs have only two compressors, and measure two defects of tutti at that time: natc sent each message to every worker, and topk lacked momentum correction.',
-    },
-  },
   basis: 'simulated',
   part: 'network',
   secondsPerRun: 30,
@@ -44,7 +37,7 @@ export const network: Experiment = {
   views: (results) => viewsOf(results, { [fast]: 'LeNet-5, 8 workers at 1 Gbit/s', [slow]: 'LeNet-5, 8 workers at 100 Mbit/s' }),
   judge(results) {
     const [onFast, onSlow] = [find(results, fast, 'bsp'), find(results, slow, 'bsp')]
-    const tested = results.version === 1 ? ['topk', 'natc'] : compressing
+    const tested = results.differences.compressors ?? compressing
     const compressed = tested.map((system) => find(results, slow, system)).toSorted(bySpeed)
     const helps = compressed.map((each) => results.isFaster(each, onSlow))
     const reaching = compressed.filter((each) => successOf(each) > 0.5)
@@ -69,9 +62,6 @@ export const straggler: Experiment = {
   statement: 'Synchronous workers wait for a slow one; asynchronous workers are faster, but less consistent.',
   surveys: ['efficiency', 'algorithms'],
   method: stragglerMethod,
-  earlier: {
-    1: { method: `${stragglerMethod} Every worker had a fixed share of the steps, so a whole run always waited for the slow one.` },
-  },
   basis: 'simulated',
   part: 'network',
   borrows: ({ group }) => isInGroup(group, 'network'),

@@ -10,10 +10,8 @@ const jobs = [
   { workload: 'kmeans/blobs', system: 'km-lloyd' },
   { workload: 'gbt/friedman', system: 'gbt-hist', until: { steps: 20 } },
 ]
-/** In version 1, the train clock of k-means started after the seeding. */
-const isPartlyTimed = ({ version }: Results, workload: string | undefined): boolean => version === 1 && workload === 'kmeans/blobs'
-const flaw =
-  'The train times of k-means leave out its seeding, which needs most of its all-reduces, so they do not show when more hosts win.'
+const isPartlyTimed = ({ differences }: Results, workload: string | undefined): boolean =>
+  differences.omitsSeeding === true && workload === 'kmeans/blobs'
 const methods: Readonly<Record<string, string>> = { 'lin-ols': 'least squares', 'km-lloyd': 'k-means', 'gbt-hist': 'boosting' }
 const fourHosts = { fabric: 'virtual', workers: 8, threadsPerProcess: 2 } as const
 
@@ -63,7 +61,6 @@ export const rows: Experiment = {
   surveys: ['principles', 'efficiency'],
   method:
     'Least squares, k-means and 20 rounds of boosting run on 1,000 to 1,000,000 rows. One worker, two threads and two emulated hosts are measured. One host against four, with two threads each, is simulated. The statement is confirmed if, for all three, two threads beat two hosts on the fewest rows, including the start, and four hosts at 1 Gbit/s beat one on the most rows. A simulated time must be shorter by the margin of a fifth.',
-  earlier: { 1: { flaw } },
   basis: 'measured and simulated',
   part: 'rows',
   secondsPerRun: 4,
@@ -81,7 +78,9 @@ export const rows: Experiment = {
       }),
     )
     const noted = <T extends Table | Figure>(view: T): T =>
-      isPartlyTimed(results, view.runs[0]?.workload) ? { ...view, caption: `${view.caption} ${flaw}` } : view
+      isPartlyTimed(results, view.runs[0]?.workload)
+        ? { ...view, caption: `${view.caption} ${results.differences.experiments?.['rows']?.flaw}` }
+        : view
     return { tables: shown.map((each) => noted(duelTable(...each))), figures: shown.map((each) => noted(duelFigure(...each))) }
   },
   judge(results) {

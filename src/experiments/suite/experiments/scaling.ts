@@ -47,12 +47,6 @@ export const scaling: Experiment = {
   statement: 'More devices shorten training, by over half for ResNet; model parallelism alone does not scale.',
   surveys: ['principles', 'algorithms'],
   method: `${forecasts} One worker, and bsp on 4 and 32 simulated workers, also train it with the same global batch until an accuracy of ${formatShare(target)}. The statement is confirmed if bsp halves that time, and mpl, which learns the same as one worker, has slower steps. Both must hold by the margin of a fifth.`,
-  earlier: {
-    1: {
-      method: forecasts,
-      flaw: 'These forecasts learn nothing, and their batches grow with the workers, so they do not show that training is shorter.',
-    },
-  },
   basis: 'simulated',
   part: 'scaling',
   secondsPerRun: 16,
@@ -85,7 +79,7 @@ export const scaling: Experiment = {
       needed(results.find(`scaling: ${point}`, { system, workers }).cell.speedup)
     const model = Math.max(...[2, 4, 8].map((workers) => speedup('stages', 'mpl', workers)))
     const throughput = () => `For ResNet-20, bsp processes rows ${formatFactor(speedup('replicas', 'bsp', 4))} as fast on 4 workers`
-    const { truth, text } = results.version === 1 ? { truth: undefined, text: throughput() } : halving(results)
+    const { truth, text } = results.differences.lacksScalingToTarget ? { truth: undefined, text: throughput() } : halving(results)
     const sentence = `${text}, whereas mpl is at most ${formatFactor(model)} as fast as one worker`
     return { truths: [truth, results.isAboveOne(1 / model)], sentence }
   },
