@@ -1,7 +1,9 @@
 import { CheckpointError } from '../base/errors.ts'
 import type { OnnxBuilder } from '../base/files/onnx.ts'
-import { decodeSafetensors, encodeSafetensors } from '../base/files/safetensors.ts'
+import { decodeSafetensors, encodeSafetensors, type Safetensors } from '../base/files/safetensors.ts'
 import type { State } from '../engine/roles/role.ts'
+import { estimatorFormat } from '../stored/estimator.ts'
+import { upgraded } from '../stored/format.ts'
 
 /**
  * A kind of fitted model, such as centres or trees, with its file formats. A system declares the form that it learns in `learns`, and an
@@ -47,6 +49,12 @@ export type Lowered =
   | { readonly values: string; readonly columns: number }
   | { readonly clusters: string; readonly memberships?: { readonly tensor: string; readonly columns: number } }
 
+/** The content of the file of an estimator or a pipeline. @throws {CheckpointError} if it has another kind, or a newer version */
+export function decodeEstimator(bytes: Uint8Array, path: string): Safetensors {
+  const { tensors, metadata } = decodeSafetensors(bytes, path)
+  return { tensors, metadata: upgraded(estimatorFormat, metadata, path) }
+}
+
 /** Defines a form by its conversions between the learned arrays and the model. */
 export function defineForm<Model>(
   id: string,
@@ -66,7 +74,7 @@ export function defineForm<Model>(
     from: checked,
     encode: (model, notes, write = encodeSafetensors) => write(to(model), { ...notes, form: id }),
     decode(bytes, path) {
-      const { tensors, metadata } = decodeSafetensors(bytes, path)
+      const { tensors, metadata } = decodeEstimator(bytes, path)
       if (metadata['form'] === id) return { model: checked(tensors), notes: metadata }
       throw new CheckpointError(`load: ${path} contains ${metadata['form'] ?? 'no model of an estimator'} — expected ${id}`, { path })
     },

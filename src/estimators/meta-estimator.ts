@@ -1,10 +1,10 @@
 import { throwIfAborted } from '../base/abort.ts'
 import { CheckpointError, ConfigError } from '../base/errors.ts'
 import { type Kind, required } from '../base/option-checks.ts'
-import { decodeSafetensors, encodeSafetensors } from '../base/files/safetensors.ts'
+import { encodeSafetensors } from '../base/files/safetensors.ts'
 import { warningScope } from '../base/warn.ts'
 import { afterRows, Estimator, type FitOptions, type Plan } from './estimator.ts'
-import type { Form } from './form.ts'
+import { decodeEstimator, type Form } from './form.ts'
 import { type Labelled, type Rows, type Target, toDataset } from './matrix.ts'
 import { fromPlain, isModel, type ModelNotes, packModel, toPlain, unpackModel } from './registry.ts'
 import type { Pipeline } from './pipeline.ts'
@@ -75,7 +75,7 @@ function partsForm<Facts>(id: string): Form<Parts<Facts>> {
       return encodeSafetensors(tensors, { ...notes, parts, form: id })
     },
     decode(bytes, path) {
-      const { tensors, metadata } = decodeSafetensors(bytes, path)
+      const { tensors, metadata } = decodeEstimator(bytes, path)
       if (metadata['form'] !== id)
         throw new CheckpointError(`load: ${path} contains ${metadata['form'] ?? 'no model of an estimator'} — expected ${id}`, { path })
       const saved = JSON.parse(metadata['parts']) as { readonly members: readonly ModelNotes[]; readonly facts: unknown }

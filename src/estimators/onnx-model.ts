@@ -7,7 +7,7 @@ import { checkedRows } from '../data/preprocessing/read-columns.ts'
 import { requireNumbers } from '../data/require-numbers.ts'
 import { widthOf } from '../data/sparse.ts'
 import { BackendError, DataError, ShapeError } from '../base/errors.ts'
-import { type ColumnJSON, metadataKeys, type TableJSON } from '../nn/onnx/metadata.ts'
+import { type ColumnJSON, metadataOf } from '../nn/onnx/metadata.ts'
 import { matchedTable, rawColumns, type TrainedColumns } from '../data/preprocessing/column-block.ts'
 import type { ColumnInfo, TableRows } from '../data/preprocessing/table.ts'
 import type { messages } from '../base/files/onnx-proto.ts'
@@ -84,8 +84,7 @@ export class OnnxModel {
     const inputs = (graph.input ?? []).filter((input) => !initialised.has(input.name))
     this.#names = inputs.map(({ name: input }) => input!)
     this.#elements = inputs.map(({ type }) => type?.tensorType?.elemType ?? 0)
-    const said = model.metadataProps?.find(({ key }) => key === metadataKeys.table)?.value
-    const { columns = [] } = (said ? JSON.parse(said) : {}) as TableJSON
+    const { columns = [] } = metadataOf(model.metadataProps, name).table ?? {}
     this.inputs = inputs.map(({ name: input, type }, at) => {
       const [, width] = type?.tensorType?.shape?.dim ?? []
       const { input: _, ...known } = columns.find((column) => inputOf(column) === input) ?? { name: input! }

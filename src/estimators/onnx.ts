@@ -1,5 +1,7 @@
 import { elementKinds } from '../data/preprocessing/rule.ts'
 import { OnnxBuilder } from '../base/files/onnx.ts'
+import { metadataHeadOf } from '../stored/format.ts'
+import { onnxFormat } from '../stored/onnx.ts'
 import type { Lowered } from './form.ts'
 import type { Seen } from './seen.ts'
 
@@ -21,6 +23,7 @@ export function exportEstimator(
   },
 ): Uint8Array {
   const onnx = new OnnxBuilder()
+  for (const [key, value] of Object.entries(metadataHeadOf(onnxFormat))) onnx.describe(key, value)
   const found = lower(onnx, before(onnx))
   const named = (tensor: string, name: string, columns: number): void => {
     const as = onnx.unique(name)

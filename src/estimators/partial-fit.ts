@@ -66,7 +66,7 @@ export function readBlock(
 
 /** The error for a model that lacks the arrays from which `partialFit` continues. */
 export function cannotContinue(who: string): ConfigError {
-  return new ConfigError(`${who}: partialFit cannot continue a model of an older release, or of another system or estimator (fit it again)`)
+  return new ConfigError(`${who}: partialFit cannot continue this model, because it lacks the state of its training (fit it again)`)
 }
 
 /** Returns the known classes after checking that `given` matches them. On the first call, returns `given` in the order that `fit` uses. */

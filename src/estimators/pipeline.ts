@@ -15,7 +15,7 @@ import { withoutSplits } from '../data/preprocessing/passes/unsplit.ts'
 import { rowRulesOf } from '../run/launch/same-rows.ts'
 import { readSaved } from '../base/files/read-saved.ts'
 import { replaceFile } from '../base/files/replace-file.ts'
-import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
+import { encodeSafetensors, type NamedTensor } from '../base/files/safetensors.ts'
 import { warn, warningScope } from '../base/warn.ts'
 import { atSites } from './at-sites.ts'
 import { afterRows, Estimator, type FitOptions } from './estimator.ts'
@@ -39,6 +39,9 @@ import { onSummarised, type TimedOptions } from '../run/options/time-stages.ts'
 import { shareOutPasses } from '../run/prepare/use-workers.ts'
 import { DateDifference, DateParts, MissingIndicator } from '../data/preprocessing/derived-columns.ts'
 import { withEncoderDevice } from '../data/preprocessing/embedding/encoder-device.ts'
+import { estimatorFormat } from '../stored/estimator.ts'
+import { metadataHeadOf } from '../stored/format.ts'
+import { decodeEstimator } from './form.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -242,7 +245,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   toBytes(): Uint8Array {
     const tensors: Record<string, NamedTensor> = {}
     const steps = this.steps_.map((step, at) => (step instanceof Transformer ? step.toJSON() : packModel(step, at, tensors)))
-    return encodeSafetensors(tensors, { estimator: 'Pipeline', steps: JSON.stringify(steps) })
+    return encodeSafetensors(tensors, { ...metadataHeadOf(estimatorFormat), estimator: 'Pipeline', steps: JSON.stringify(steps) })
   }
 
   /**
@@ -260,7 +263,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
 
   /** Decodes the result of {@link toBytes}. Returns undefined if it is not a pipeline. @param path - For error messages */
   static from(bytes: Uint8Array, path: string): Pipeline | undefined {
-    const { tensors, metadata } = decodeSafetensors(bytes, path)
+    const { tensors, metadata } = decodeEstimator(bytes, path)
     if (metadata['estimator'] !== 'Pipeline') return undefined
     const saved = JSON.parse(metadata['steps']) as (TransformerJSON | ModelNotes)[]
     const steps = saved.map((step, at) =>

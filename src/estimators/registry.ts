@@ -14,6 +14,8 @@ import {
   type NamedTensor,
   type Safetensors,
 } from '../base/files/safetensors.ts'
+import { estimatorFormat } from '../stored/estimator.ts'
+import { upgraded } from '../stored/format.ts'
 
 interface ModelClass {
   new (...given: never[]): object
@@ -97,14 +99,15 @@ export function restore(bytes: Uint8Array, path: string): object {
   return buildFromSafetensors(bytes, path, (metadata) => restoreWith(metadata, bytes, path))
 }
 
-function restoreWith({ estimator, options = '{}' }: Readonly<Record<string, string>>, bytes: Uint8Array, path: string): object {
-  if (estimator === streamModelKind)
+function restoreWith(metadata: ModelNotes, bytes: Uint8Array, path: string): object {
+  if (metadata['estimator'] === streamModelKind)
     throw new CheckpointError(
       `load: ${path} contains the model of a stream — expected an estimator (use tutti predict or StreamModel.load)`,
       { path },
     )
-  if (estimator === 'Forecaster')
+  if (metadata['estimator'] === 'Forecaster')
     throw new CheckpointError(`load: ${path} contains a forecaster — expected an estimator (use tutti predict or load)`, { path })
+  const { estimator, options = '{}' } = upgraded<ModelNotes>(estimatorFormat, metadata, path)
   const found = classes.get(estimator)
   const whole = found?.from?.(bytes, path)
   if (whole) return whole

@@ -3,6 +3,8 @@ import { GraphBuilder } from './graph/builder.ts'
 import { checkGraph, formatShape, type Graph, isBatchDim } from './graph/graph.ts'
 import { didYouMean } from '../base/nearest-name.ts'
 import { type Kind, kinds, requireKind, requireOptions, shown } from '../base/option-checks.ts'
+import { upgraded } from '../stored/format.ts'
+import { networkFormat } from '../stored/onnx.ts'
 import type { ParameterSpec } from './parameter.ts'
 import { drawModel } from './picture.ts'
 import type { StateDict } from './state-dict.ts'
@@ -190,13 +192,11 @@ function namedInputs(model: string, inputs: Readonly<Record<string, Tensor>>): R
   })
 }
 
-/** Rebuilds a model from its JSON. @throws {ConfigError} CONFIG if the JSON is not a model, or has another version */
+/** Rebuilds a model from its JSON. @throws {ConfigError} CONFIG if the JSON is not a model, or has a newer version */
 export function modelFromJSON(json: ModelJSON): Model {
-  if (json?.format !== 'tutti-model' || json.version !== 1) {
-    throw new ConfigError(
-      `model: the JSON is not a tutti model — expected format tutti-model, version 1, got ${json?.format}, version ${json?.version}`,
-    )
-  }
-  checkGraph(json.graph)
-  return new Model(json)
+  if (json?.format !== networkFormat.kind)
+    throw new ConfigError(`model: the JSON is not a tutti model — expected format ${networkFormat.kind}, got ${json?.format}`)
+  const content = upgraded<ModelJSON>(networkFormat, json, 'the model')
+  checkGraph(content.graph)
+  return new Model(content)
 }

@@ -2,12 +2,12 @@ import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { CheckpointError, DataError, NotFittedError } from '../../base/errors.ts'
 import { kinds, requireKind, shown } from '../../base/option-checks.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
+import { headOf, upgraded } from '../../stored/format.ts'
+import { labelsFormat } from '../../stored/labels.ts'
 import { readSavedJson } from './read-saved-json.ts'
 
 /** A class as the user gives it. */
 type Label = number | string | boolean
-
-const format = 'tutti-labels'
 
 /**
  * Converts the classes of a target to the numbers 0, 1, 2, … and back, as in scikit-learn. For feature columns, use `OrdinalEncoder`.
@@ -72,13 +72,13 @@ export class LabelEncoder<Class extends Label = Label> {
   /** Saves the classes as JSON for {@link load}, and creates the folder if necessary. */
   save(path: string): void {
     requireKind('save', 'path', kinds.text, path)
-    replaceFile(path, new TextEncoder().encode(JSON.stringify({ format, classes: this.classes_ })))
+    replaceFile(path, new TextEncoder().encode(JSON.stringify({ ...headOf(labelsFormat), classes: this.classes_ })))
   }
 
   /** @throws {DataError} if the file cannot be read @throws {CheckpointError} if it contains something else */
   load(path: string): this {
-    const json = readSavedJson(path) as { readonly format?: string; readonly classes: readonly Class[] } | null
-    if (json?.format === format) return this.fit(json.classes)
+    const json = readSavedJson(path) as { readonly format?: string } | null
+    if (json?.format === labelsFormat.kind) return this.fit(upgraded(labelsFormat, json, path)['classes'])
     throw new CheckpointError(`load: ${path} contains something else — expected a saved LabelEncoder`, { path })
   }
 }

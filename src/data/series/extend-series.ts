@@ -16,8 +16,9 @@ import { isOpen, lastPositionAt, positionUpTo, slotOf, type Timeline, timeAt, ti
 export interface Extension {
   /** The timeline of most saved values. */
   readonly timeline: Timeline
-  /** Absent in the models of tutti 0.4.0, whose series all have `timeline` for ever. */
-  readonly gaps?: SeriesOptions['gaps']
+  readonly gaps: SeriesOptions['gaps']
+  /** Whether all series have `timeline` for ever, whatever their new rows (default: false). */
+  readonly keepsTimeline?: boolean
 }
 
 export const endTime = ({ timeline, start, values }: Series): number => timeAt(timeline, start + values.length - 1)
@@ -35,7 +36,7 @@ export function extendSeries(
   const [unseen, empty, steps]: [string[], string[], { missing: number; isLate: boolean }[]] = [[], [], []]
   for (const group of rows.groups.map((each) => rows.between({ ...each, key: savedKey(each.key) }, first, last))) {
     const found = all.get(idOf(group))
-    const older = found && rules.gaps ? onNewWeekday(found, rows.timesOf([group])) : found
+    const older = found && !rules.keepsTimeline ? onNewWeekday(found, rows.timesOf([group])) : found
     const usual = older?.timeline ?? firstTimeline(group, rows, rules)
     const newer = rows.pointsOf(group, usual)
     const points = older ? joined(pointsIn(older), newer) : newer
@@ -91,14 +92,19 @@ function onNewWeekday(series: Series, times: readonly number[]): Series {
 }
 
 /** A new series starts with the step and the open times of the others. */
-function firstTimeline(group: Group, rows: SeriesRows, { timeline: usual, gaps }: Extension): Timeline {
+function firstTimeline(group: Group, rows: SeriesRows, { timeline: usual, keepsTimeline }: Extension): Timeline {
   const timeline = { ...usual, earlier: undefined }
   const times = rows.timesOf([group])
-  return gaps && times.length > 0 ? ownGrid(times, timeline, timeline.unit === 'number' ? 'numbers' : 'dates', false) : timeline
+  return !keepsTimeline && times.length > 0 ? ownGrid(times, timeline, timeline.unit === 'number' ? 'numbers' : 'dates', false) : timeline
 }
 
-function currentTimeline(usual: Timeline, points: readonly Point[], newSlots: readonly number[], { gaps }: Extension): Timeline {
-  if (!gaps || newSlots.length === 0) return usual
+function currentTimeline(
+  usual: Timeline,
+  points: readonly Point[],
+  newSlots: readonly number[],
+  { gaps, keepsTimeline }: Extension,
+): Timeline {
+  if (keepsTimeline || newSlots.length === 0) return usual
   if (gaps === 'unknown') return withOpenTimes(usual, slotsWithValue(points), usual)
   // The saved zeros may stand for missing rows, so they do not show when the series is open.
   const slots = distinct([...slotsWithValue(points.filter(({ value }) => value !== 0)), ...newSlots])

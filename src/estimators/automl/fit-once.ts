@@ -7,13 +7,15 @@ import type { Dataset } from '../../data/dataset.ts'
 import { fingerprintOf, hasFingerprint } from '../../data/fingerprint.ts'
 import { autofitFile, readRun } from '../../engine/records/run-folder.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
+import { autofitFormat } from '../../stored/fit-results.ts'
+import { headOf, upgradedIfOwn } from '../../stored/format.ts'
 import { type ExplainOptions, explain } from '../explain/explain.ts'
 import { load } from '../load.ts'
 import { Pipeline, type RawRows } from '../pipeline.ts'
 
 /**
  * Saves the result of `autofit` in its folder, and returns it from there when the same call is repeated.
- * @throws {CheckpointError} if the folder has the result of other rows or options
+ * @throws {CheckpointError} if the folder has the result of other rows or options, or of a newer tutti
  */
 export async function fitOnce<Result extends object>(
   dir: string,
@@ -24,10 +26,11 @@ export async function fitOnce<Result extends object>(
   const deciding = Object.entries(options).filter(([name]) => name === 'seed' || !(name in spreadOptions || name === 'signal'))
   const callWith = (rows: string | undefined) => JSON.stringify([rows, Object.fromEntries(deciding.sort(([a], [b]) => (a < b ? -1 : 1)))])
   const path = join(dir, autofitFile)
-  const saved = objectIn(readText(path) ?? '')
+  const saved = upgradedIfOwn(autofitFormat, objectIn(readText(path) ?? ''), path)
   if (saved === undefined) {
     const result = await fit()
     const text = JSON.stringify({
+      ...headOf(autofitFormat),
       call: callWith(fingerprintOf(table)),
       hasRun: 'run' in result,
       facts: { ...result, model: undefined, run: undefined },
@@ -40,8 +43,6 @@ export async function fitOnce<Result extends object>(
     throw new CheckpointError(`resume: ${dir} has a finished fit — expected the same rows and options, got others (choose another out)`)
   const model = await load(join(dir, 'model.safetensors'))
   return {
-    // The results of tutti 0.4.0 have no stages.
-    ...(model instanceof Pipeline && { stages: [] }),
     ...(saved['facts'] as Result),
     model,
     ...(saved['hasRun'] === true && { run: { ...readRun(dir), state: {}, ofRows: {}, dir } }),

@@ -1,5 +1,5 @@
 /** A sample of the training rows in a run folder. It is a separate file, so that users can share a model without any of their rows. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -8,6 +8,9 @@ import { DataError } from '../../base/errors.ts'
 import type { ColumnInfo } from '../../data/preprocessing/table.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
+import { readText } from '../../base/memory/machine.ts'
+import { backgroundFormat } from '../../stored/fit-results.ts'
+import { headOf, upgradedIfOwn } from '../../stored/format.ts'
 import { datasetOf, layoutOf, type RowLayout, sampleRows } from './aligned-rows.ts'
 import { type Background, withRareRows } from './rare-rows.ts'
 import { rowsAtHand } from '../trust/sample.ts'
@@ -21,18 +24,13 @@ export const backgroundSize = 100
 /** Wider rows are not saved, because the file would be large and slow to write. */
 const mostColumns = 4096
 
-const format = 'tutti-background'
-
 /** Numbers and category codes. Null is a missing value. */
 type SavedRows = readonly (readonly (number | null)[])[]
 
 interface BackgroundJSON extends RowLayout {
-  readonly format: typeof format
-  readonly version: 1
   readonly columnNumbers?: Dataset['columnNumbers']
   readonly rows: SavedRows
-  /** Absent in files of version 0.3.0. */
-  readonly rare?: readonly { readonly column: string; readonly share: number; readonly rows: SavedRows }[]
+  readonly rare: readonly { readonly column: string; readonly share: number; readonly rows: SavedRows }[]
 }
 
 /**
@@ -60,14 +58,14 @@ export function saveBackground(dir: string, data: Dataset, unused: ReadonlySet<s
     for (const row of rows) if (!Number.isNaN(row[at])) row[at] = codes.indexOf(row[at])
     return { ...column, words: codes.map((code) => words[code]) }
   })
-  const json: BackgroundJSON = { format, version: 1, ...layout, columns, columnNumbers: data.columnNumbers, rows: sample, rare }
+  const json: BackgroundJSON = { ...headOf(backgroundFormat), ...layout, columns, columnNumbers: data.columnNumbers, rows: sample, rare }
   replaceFile(join(dir, backgroundFile), new TextEncoder().encode(`${JSON.stringify(json)}\n`))
 }
 
 /**
  * Reads the sample of training rows that `tutti fit` or `tutti run` saved in a run folder, for the option `background` of `explain`.
  * @returns undefined if the folder has no sample
- * @throws {DataError} if the file is damaged
+ * @throws {DataError} if the file is damaged, or a newer tutti has written it
  */
 export function readBackground(dir: string): Dataset | undefined {
   return readWithRareRows(dir)?.sample
@@ -77,15 +75,15 @@ export function readBackground(dir: string): Dataset | undefined {
 export function readWithRareRows(dir: string): Background | undefined {
   const path = join(dir, backgroundFile)
   if (!existsSync(path)) return undefined
+  const json = upgradedIfOwn<BackgroundJSON>(backgroundFormat, objectIn(readText(path) ?? ''), path)
   try {
-    const json = objectIn(readFileSync(path, 'utf8')) as unknown as BackgroundJSON
-    if (json.format !== format || json.version !== 1) throw new Error('wrong format')
+    if (!json) throw new Error('wrong format')
     const datasetFrom = (rows: SavedRows): Dataset => {
       if (rows.length === 0 || rows.some((row) => row.length !== json.columns.length)) throw new Error('incomplete rows')
       const values = rows.flat().map((value) => value ?? Number.NaN)
       return changeDataset(datasetOf(json, values), { columnNumbers: json.columnNumbers })
     }
-    return { sample: datasetFrom(json.rows), rare: (json.rare ?? []).map((group) => ({ ...group, rows: datasetFrom(group.rows) })) }
+    return { sample: datasetFrom(json.rows), rare: json.rare.map((group) => ({ ...group, rows: datasetFrom(group.rows) })) }
   } catch (cause) {
     throw new DataError(`explain: cannot read ${path} — expected the sample of rows that tutti saved (delete the file)`, { path }, cause)
   }

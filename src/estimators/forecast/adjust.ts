@@ -55,7 +55,7 @@ export function wholeOf(series: Series, frame: Frame): Adjusted {
 }
 
 /** The indices of the wild values of a series. */
-export const wildOf = (series: Series, frame: Frame): ReadonlySet<number> => (frame.rules ? wholeOf(series, frame).wild : new Set())
+export const wildOf = (series: Series, frame: Frame): ReadonlySet<number> => (frame.unadjusted ? new Set() : wholeOf(series, frame).wild)
 
 /** The true values of a window, with NaN instead of wild ones. */
 export function truthOf({ series, values, truth }: Window, frame: Frame): Float64Array {

@@ -12,7 +12,7 @@ function random(): number {
   return state / 2147483647
 }
 
-const frame: Frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [4, 12], horizon: 6, rules: 2 }
+const frame: Frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [4, 12], horizon: 6 }
 const steps = { timeline: frame.timeline, seasons: frame.seasons, known: [] }
 const all: Series[] = [0, 3, 30].map((start) => ({
   ...steps,

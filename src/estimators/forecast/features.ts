@@ -29,7 +29,7 @@ export function featuresOf(past: Past, frame: Frame): Features | undefined {
   const scale = Math.sqrt(meanOver(memory, (ago) => (lag(ago) - level) ** 2))
   if (values.length <= span || !(scale > 1e-12 * Math.abs(level))) return undefined
   // After a long gap, the first few values give no reliable level and spread.
-  if (frame.rules && Number.isNaN(mean(memory - span, span))) return undefined
+  if (!frame.unadjusted && Number.isNaN(mean(memory - span, span))) return undefined
   const recent = [lag(0), lag(1), lag(2), mean(Math.ceil(span / 2)), mean(2 * span), mean(4 * span), mean(12 * span)]
   const drift = (level - mean(span, memory - span)) / (memory - span)
   // The usual distance from the level, `step` steps after the same point of `count` earlier seasons.

@@ -25,6 +25,8 @@ import { type Errors, type ForecastScores, judge } from './scores.ts'
 import { forModels } from './setup.ts'
 import { rollingFolds } from './windows.ts'
 import { StageClock, type StageTime } from '../../base/stage-clock.ts'
+import { leaderboardFormat } from '../../stored/fit-results.ts'
+import { headOf } from '../../stored/format.ts'
 
 /** The result of `autofit` for a forecast. */
 export interface ForecastResult extends ForecastScores {
@@ -75,7 +77,7 @@ export async function fitForecast(
     const page = reportOf(setup, facts, parts.later, tested, { ...facts, future, count })
     record?.finish(facts.testScores[facts.metric])
     folder.finishWith(page, {
-      'leaderboard.json': `${JSON.stringify(facts, undefined, 2)}\n`,
+      'leaderboard.json': `${JSON.stringify({ ...headOf(leaderboardFormat), ...facts }, undefined, 2)}\n`,
       'forecast.svg': forecastImage(future, setup, usualLevel, count),
     })
     const times = clock.times()

@@ -21,6 +21,8 @@ import { type Window, windowAt } from './windows.ts'
 import { type Answerer, answerer, type SeriesInputs } from '../../nn/inference/answerer.ts'
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import type { PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
+import { forecasterFormat } from '../../stored/forecaster.ts'
+import { metadataHeadOf, upgraded } from '../../stored/format.ts'
 import { nextSteps, noteWildPlans, requirePlans, type Steps } from './future-steps.ts'
 import { hasNumberTimes, seriesInputs, withNewRows } from './new-rows.ts'
 import { wildNotes } from './notes.ts'
@@ -177,19 +179,23 @@ export class Forecaster {
     const series = this.#series.map(({ key, start, timeline }) => ({ key, start, timeline: timelines.indexOf(timeline) }))
     const members = this.#members.map(({ name, learner }, at) => ({ name, notes: learner && packModel(learner, at, tensors) }))
     const content: Content = { setup: this.setup, members, series, timelines }
-    replaceFile(path, encodeSafetensors(tensors, { estimator: 'Forecaster', content: JSON.stringify(content) }))
+    replaceFile(
+      path,
+      encodeSafetensors(tensors, { ...metadataHeadOf(forecasterFormat), estimator: 'Forecaster', content: JSON.stringify(content) }),
+    )
   }
 
   /** @internal */
   static read(path: string): Forecaster {
     const bytes = readSaved(path)
     return buildFromSafetensors(bytes, path, (metadata) => {
+      const { content } = upgraded(forecasterFormat, metadata, path)
       const { tensors } = decodeSafetensors(bytes, path)
-      const { setup, members, series, timelines = [setup.timeline] } = JSON.parse(metadata['content']) as Content
+      const { setup, members, series, timelines } = JSON.parse(content) as Content
       return new Forecaster(
         setup,
         members.map(({ name, notes }, at) => ({ name, learner: notes && (unpackModel(notes, at, tensors, path) as Learner) })),
-        series.map(({ key, start, timeline = 0 }, at) => ({
+        series.map(({ key, start, timeline }, at) => ({
           key,
           start,
           timeline: timelines[timeline],
@@ -235,7 +241,7 @@ function withZeros(future: Future, { bounds: { min = 0, max = Infinity } = {} }:
 interface Content {
   readonly setup: Setup
   readonly members: readonly { readonly name: string; readonly notes: ModelNotes | undefined }[]
-  /** `timeline` is a position in `timelines`. The files of tutti 0.4.0 have only that of `setup`. */
-  readonly series: readonly (Pick<Series, 'key' | 'start'> & { readonly timeline?: number })[]
-  readonly timelines?: readonly Timeline[]
+  /** `timeline` is a position in `timelines`. */
+  readonly series: readonly (Pick<Series, 'key' | 'start'> & { readonly timeline: number })[]
+  readonly timelines: readonly Timeline[]
 }

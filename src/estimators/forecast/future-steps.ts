@@ -63,12 +63,7 @@ export function noteWildPlans(all: readonly Series[], open: Steps, { known: name
 }
 
 /** Notes the steps that lack a known value. @throws {DataError} if no step has one */
-export function requirePlans(
-  all: readonly Series[],
-  open: Steps,
-  { knownColumns = [], time, by }: Setup,
-  onNote: (text: string) => void,
-): void {
+export function requirePlans(all: readonly Series[], open: Steps, { knownColumns, time, by }: Setup, onNote: (text: string) => void): void {
   const givenAt = ({ known, values }: Series, step: number): boolean[] =>
     known.map((channel) => Number.isFinite(channel[values.length + step]))
   const lacking = all.map((series, at) => open[at].filter((step) => givenAt(series, step).includes(false)))

@@ -7,7 +7,7 @@ import { outlookOf } from './outlook.ts'
 import { windowAt } from './windows.ts'
 
 it('intervals from only three windows contain about 80 % of a random walk', () => {
-  const frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [], horizon: 12, rules: 2 } as const
+  const frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [], horizon: 12 } as const
   const hits = upTo(600).flatMap((seed) => {
     const values = new Float64Array(80).fill(100)
     for (let at = 1; at < values.length; at++) values[at] = values[at - 1] + u(seed, 0, at, 0) - 0.5
@@ -22,7 +22,7 @@ it('intervals from only three windows contain about 80 % of a random walk', () =
 })
 
 it('intervals keep their width when a series becomes longer than its season', () => {
-  const frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [52], horizon: 1, rules: 2 } as const
+  const frame = { timeline: { unit: 'number', origin: 0, step: 1 }, seasons: [52], horizon: 1 } as const
   const line = { ...frame, known: [], key: [], start: 0, values: Float64Array.from(upTo(70)) }
   const [next, ...earlier] = [60, 50, 40].flatMap((origin) => windowAt(line, origin, 1))
   const setup = { ...frame, ...calibrate(earlier, [[50], [40]], frame) }

@@ -9,8 +9,6 @@ import type { Window } from './windows.ts'
 
 /** Half an interval is the unit of its series and step × step ^ `growth` × the percentile of its level. */
 export interface Calibration {
-  /** In forecasters of version 0.4, the unit is the usual change over this many steps. */
-  readonly lag: number
   readonly growth: number
   readonly percentiles: readonly number[]
 }
@@ -44,7 +42,7 @@ export function calibrate(windows: readonly Window[], paths: readonly number[][]
     const seen = percentiles[percent] ?? normalWidth(percent)
     return ((count * seen + priorCount * normalWidth(percent)) / (count + priorCount)) * widening(percent, count + priorCount)
   }
-  return { lag: 1, growth, percentiles: Array.from({ length: 100 }, (_, percent) => width(percent)) }
+  return { growth, percentiles: Array.from({ length: 100 }, (_, percent) => width(percent)) }
 }
 
 /** The weighted percentiles from 0 on. */

@@ -22,7 +22,7 @@ import type { Setup } from './setup.ts'
 export const hasNumberTimes = ({ unit, format }: Timeline): boolean => unit === 'number' || format?.code !== undefined
 
 export function seriesInputs(setup: Setup, first: Series): SeriesInputs {
-  const { by, time, timeParts = [time], target, textKeys, timeline, knownColumns = [] } = setup
+  const { by, time, timeParts = [time], target, textKeys, timeline, knownColumns } = setup
   const labels = [...by, ...timeParts]
   const isText = (name: string): boolean => textKeys.includes(name) || (timeParts.includes(name) && !hasNumberTimes(timeline))
   const measures = namedColumns([{ name: target, ...setup.targetFormat }, ...knownColumns.map(({ column }) => column)])
@@ -75,7 +75,7 @@ function withOrder(column: Column, { dates }: Setup, { given }: CellFormats, not
 }
 
 /** A row with made-up values for the next step of a series. */
-function examplePlan({ by, time, timeParts, knownColumns = [] }: Setup, { key, timeline, start, values }: Series): object {
+function examplePlan({ by, time, timeParts, knownColumns }: Setup, { key, timeline, start, values }: Series): object {
   const next = textAt(timeline, start + values.length)
   const parts = next.split(timeParts && timeParts.length < 4 && next.includes('T') ? /[T:]/ : /\D+/)
   return Object.fromEntries([
@@ -105,13 +105,13 @@ export function withNewRows(
   const { series, notes } = extendSeries(saved, rows, setup, (key) => key.map((text, at) => keys[at](text)))
   for (const { kind, text } of dataset.assumed ?? []) if (kind === 'unlabelled') onNote(text)
   for (const note of notes) onNote(note)
-  if (!setup.knownColumns?.length && rows.groups.length === 0)
+  if (setup.knownColumns.length === 0 && rows.groups.length === 0)
     onNote(`no row has a value of ${setup.target}, so the saved series are continued (future times need no file)`)
   return series
 }
 
 /** The target may also be a feature, which can have missing values. Undefined for rows that have only known columns. */
-function targetsOf(dataset: Dataset, { target, targetFormat, knownColumns = [] }: Setup): ArrayLike<number> | undefined {
+function targetsOf(dataset: Dataset, { target, targetFormat, knownColumns }: Setup): ArrayLike<number> | undefined {
   const table = tableOf(dataset)
   if (looseName(dataset.targetName ?? target) !== looseName(target)) {
     const fix = `set target when you read them${knownColumns.length > 0 ? ", or target: 'none' for future values" : ''}`

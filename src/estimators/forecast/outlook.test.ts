@@ -19,7 +19,7 @@ type Sales = (day: number) => number
 
 const firstDay = Date.UTC(2019, 0, 1) / 864e5
 const timeline = { unit: 'second', origin: firstDay * 86_400, step: 86_400 } as const
-const frame: Frame = { timeline, seasons: [7, 364], horizon: 7, rules: 2 }
+const frame: Frame = { timeline, seasons: [7, 364], horizon: 7 }
 const dateOf = (day: number): string => new Date((firstDay + day) * 864e5).toISOString().slice(0, 10)
 const chance = (day: number, seed = 1): number => u(seed, 2, day, 0)
 const normal = (day: number, seed = 1): number =>

@@ -10,7 +10,7 @@ import { localFit } from './local/local-fit.ts'
 import { seasonalNaive } from './local/naive.ts'
 import { fitWithSharedWeek } from './local/shared-week.ts'
 import { type Frame, meanOver, type Past, usualChange, weekOf } from './past.ts'
-import { releasedOutlook } from './released/outlook.ts'
+import { unadjustedOutlook } from './unadjusted/outlook.ts'
 
 /** The models that need only the past of one series. */
 export const methods = ['seasonal naive', 'last value', 'exponential smoothing', 'theta'] as const
@@ -42,8 +42,10 @@ export const withinBounds = (value: number, { min, max }: Outlook): number => Ma
 export const outlooks = new WeakMap<Past, Outlook>()
 
 export function outlookOf(past: Past, frame: Frame): Outlook {
-  if (!outlooks.has(past)) outlooks.set(past, frame.rules ? lookAhead(past, effectsOf(past, frame), frame) : releasedOutlook(past, frame))
-  return outlooks.get(past)!
+  const { unadjusted } = frame
+  return outlooks.getOrInsertComputed(past, () =>
+    unadjusted ? unadjustedOutlook(past, frame, unadjusted.lag) : lookAhead(past, effectsOf(past, frame), frame),
+  )
 }
 
 /** Computes an outlook. The effects may come from an earlier part of the past. */

@@ -36,8 +36,8 @@ export interface Frame {
   /** The names of the public holidays, by their day since 1970. */
   readonly holidays?: Readonly<Record<number, string>> | undefined
   readonly bounds?: { readonly min?: number | undefined; readonly max?: number | undefined } | undefined
-  /** Absent in the forecasters of version 0.4, which keep their arithmetic. */
-  readonly rules?: 2 | undefined
+  /** If present, the models continue the values as they are, with all effects and wild values. See `unadjustedOutlook`. */
+  readonly unadjusted?: { readonly lag: number }
 }
 
 /** The position of the last value. */

@@ -30,11 +30,10 @@ export async function readTable(table: Dataset, options: ForecastOptions): Promi
   const { horizon, holidays, min, max } = options
   const ofColumns: string[] = []
   const reading = readingOf(table, options, ofColumns)
-  const { knownColumns = [], gaps } = reading
+  const { knownColumns, gaps } = reading
   const { timeline, series, notes } = regularSeries(table, { ...options, gaps }, knownColumns)
   const frame = {
     ...reading,
-    rules: 2 as const,
     timeline,
     horizon,
     seasons: seasonsOf(timeline),

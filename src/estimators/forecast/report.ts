@@ -105,7 +105,7 @@ export function reportOf(
   paths: readonly number[][],
   fit?: OfFit,
 ): string {
-  const { target, horizon, timeline, seasons, metric, holidays, knownColumns = [] } = setup
+  const { target, horizon, timeline, seasons, metric, holidays, knownColumns } = setup
   const known = knownColumns.map(({ column }) => column.name)
   const inputs = [`Earlier values of ${target}`, 'the calendar', ...(holidays ? ['public holidays'] : []), ...known]
   const title = shownText(`Forecast of ${target}`)

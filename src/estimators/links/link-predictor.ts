@@ -11,6 +11,7 @@ import { type Answerer, answerer, type Block } from '../../nn/inference/answerer
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import type { Answers, Prediction, PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
 import { probabilitiesIfAny } from '../estimator-answers.ts'
+import { decodeEstimator } from '../form.ts'
 import { Pipeline } from '../pipeline.ts'
 import { nearbyNodes } from './nearby-nodes.ts'
 import { pairFeatures, pairTable } from './pair-features.ts'
@@ -47,10 +48,11 @@ export class LinkPredictor {
   /** @internal */
   static read(path: string): LinkPredictor {
     const bytes = readSaved(path)
-    return buildFromSafetensors(bytes, path, ({ links }) => {
-      const { edges, nodes } = decodeSafetensors(bytes, path).tensors
+    return buildFromSafetensors(bytes, path, () => {
+      const { tensors, metadata } = decodeEstimator(bytes, path)
+      const { edges, nodes } = tensors
       const names = JSON.parse(new TextDecoder().decode(nodes.values)) as string[]
-      return new LinkPredictor(Pipeline.from(bytes, path)!, edges.values as Int32Array, names, JSON.parse(links) as string[])
+      return new LinkPredictor(Pipeline.from(bytes, path)!, edges.values as Int32Array, names, JSON.parse(metadata['links']) as string[])
     })
   }
 

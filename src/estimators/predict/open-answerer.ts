@@ -47,10 +47,9 @@ export async function openNetwork(given: TrainedModel, { maxTokens, textPair, on
   const model =
     inputs.kind === 'texts' && textPair ? (await import('../../nn/inference/with-two-texts.ts')).withTwoTexts(short, textPair) : short
   const { policy } = model.table
-  if (policy?.answersActions || policy?.environment.bounds)
-    return opened({ kind: 'network', model }, policyAnswerer(model[answerer](), policy.environment))
+  if (policy && !policy.ranksOutputs) return opened({ kind: 'network', model }, policyAnswerer(model[answerer](), policy.environment))
   const fix = 'to get only those, load it in code and save it again'
-  if (policy) onNote?.(`only the first ${policy.environment.actions} outputs of this older policy are actions; ${fix}`)
+  if (policy) onNote?.(`only the first ${policy.environment.actions} outputs of this policy are actions; ${fix}`)
   return opened({ kind: 'network', model })
 }
 

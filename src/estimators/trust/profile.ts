@@ -12,6 +12,8 @@ import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
 import { isDated } from '../../data/preprocessing/cell-formats.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
+import { profileFormat } from '../../stored/fit-results.ts'
+import { upgradedIfOwn } from '../../stored/format.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories. */
 export interface ColumnProfile extends ColumnInfo {
@@ -29,13 +31,14 @@ export interface ColumnProfile extends ColumnInfo {
 
 /** The distributions of the training columns. Plain data. */
 export interface Profile {
-  readonly version: 1
+  readonly format: string
+  readonly version: number
   /** The number of rows that the shares were counted on. */
   readonly rows: number
   /** The number of features, including those without a profile. */
   readonly width: number
   readonly isNamed: boolean
-  /** The name, the number of rows and the target column of the table. Profiles of version 0.3.0 lack them. */
+  /** The name, the number of rows and the target column of the table, if they are known. */
   readonly table?: { readonly name: string; readonly rows: number; readonly target?: string | undefined }
   /** The test rows, which `table` does not count. They may come from the same file. */
   readonly testRows?: number | undefined
@@ -68,7 +71,15 @@ export const valueText = (column: ColumnInfo, value: number, digits = 5): string
 /** A profile without columns. It reads no value. */
 export function namesOf(data: Dataset): Profile {
   const table = { name: data.name, rows: data.rows, target: data.targetName }
-  return { version: 1, rows: 0, width: widthOf(data), isNamed: tableOf(data).isNamed, table, columns: [] }
+  return {
+    format: profileFormat.kind,
+    version: profileFormat.version,
+    rows: 0,
+    width: widthOf(data),
+    isNamed: tableOf(data).isNamed,
+    table,
+    columns: [],
+  }
 }
 
 /** Summarises the columns of a table. It leaves out ids, unique texts and numbers that count time, because new rows are expected to have new ones. */
@@ -119,15 +130,16 @@ export function saveProfile(dir: string, profile: Profile): void {
  * Reads the profile that belongs to a model in a run folder. Returns undefined if there is none, or if it is damaged, because a model must
  * work without it.
  * @param modelPath - The path of `model.safetensors` or `model.onnx`
+ * @throws {DataError} if a newer tutti has written it
  */
 export function readProfile(modelPath: string): Profile | undefined {
   const path = join(dirname(modelPath), profileFile)
   if (!/^model\.(safetensors|onnx)$/.test(basename(modelPath)) || !existsSync(path)) return undefined
-  const found: Partial<Profile> | undefined = objectIn(readFileSync(path, 'utf8'))
+  const found = upgradedIfOwn<Partial<Profile>>(profileFormat, objectIn(readFileSync(path, 'utf8')), path)
   const isColumn = (column?: Partial<ColumnProfile>): boolean =>
     typeof column?.name === 'string' && Array.isArray(column.shares) && Array.isArray(column.words ?? column.edges)
   const isNote = (note?: Partial<Warning>): boolean => typeof note?.message === 'string'
-  const { version, columns, notes = [] } = found ?? {}
+  const { columns, notes = [] } = found ?? {}
   const isWhole = Array.isArray(columns) && columns.every(isColumn) && Array.isArray(notes) && notes.every(isNote)
-  return version === 1 && isWhole ? (found as Profile) : undefined
+  return isWhole ? (found as Profile) : undefined
 }

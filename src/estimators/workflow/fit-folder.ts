@@ -23,6 +23,8 @@ import { type FitState, fitStateFile, hasCheckpoint, readFitState, rulesOfFit } 
 import { FittedFile } from './fitted-file.ts'
 import type { CompleteModel, Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import type { StageTime } from '../../base/stage-clock.ts'
+import { leaderboardFormat } from '../../stored/fit-results.ts'
+import { headOf } from '../../stored/format.ts'
 import { withTimes } from '../trust/report/times.ts'
 import { recordedOrder } from '../trust/order-scores.ts'
 import type { RowRules } from '../../data/row-rules.ts'
@@ -133,7 +135,10 @@ export class FitFolder {
   }
 
   saveLeaderboard(facts: object): void {
-    this.#files.leaderboard = this.#write('leaderboard.json', `${JSON.stringify(facts, undefined, 2)}\n`)
+    this.#files.leaderboard = this.#write(
+      'leaderboard.json',
+      `${JSON.stringify({ ...headOf(leaderboardFormat), ...facts }, undefined, 2)}\n`,
+    )
   }
 
   /** Writes the pictures and the report of the model that was scored. */

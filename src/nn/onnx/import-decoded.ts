@@ -9,7 +9,7 @@ import { parameterLength } from '../parameter.ts'
 import { importForeign } from './foreign.ts'
 import type { ImportedModel, ImportOptions, ReadExternal } from './options.ts'
 import { fingerprint } from './fingerprint.ts'
-import { metadataKeys, type TableJSON } from './metadata.ts'
+import { metadataKeys, metadataOf } from './metadata.ts'
 import { floatsOf } from './operand.ts'
 import { type ModelProto, readGraph } from './proto.ts'
 import { bytesOf, floatsIn, readTensor } from './tensor.ts'
@@ -28,14 +28,12 @@ export function importDecoded(decode: () => ModelProto, options: ImportOptions):
 }
 
 function importModel(file: ModelProto, options: ImportOptions): ImportedModel {
-  const metadata = new Map((file.metadataProps ?? []).map(({ key, value }) => [key ?? '', value ?? '']))
+  const metadata = metadataOf(file.metadataProps, 'the ONNX file')
   const { external } = options
-  const json = metadata.get(metadataKeys.model)
+  const json = metadata[metadataKeys.model]
   if (json === undefined) return importForeign(readGraph(file, external, options), options)
   const model = modelFromJSON(parseJson(json) as ModelJSON)
-  const table = metadata.has(metadataKeys.table) ? (parseJson(metadata.get(metadataKeys.table)!) as TableJSON) : undefined
-  // Files from the first release have no fingerprint.
-  const written = metadata.get(metadataKeys.graph)
+  const { table, [metadataKeys.graph]: written } = metadata
   const names = new Set(model.parameters.map(({ name }) => name))
   if (written !== undefined && written !== fingerprint(file.graph ?? {}, names, (tensor) => bytesOf(tensor, external))) {
     if (table?.preparation)

@@ -4,10 +4,30 @@ import type { ImageResize } from '../../data/image-resize.ts'
 import type { ColumnInfo } from '../../data/preprocessing/table.ts'
 import type { TransformerJSON } from '../../data/preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
+import { parseJson } from '../../base/files/parse-json.ts'
 import type { Media } from '../../data/media/targets/target-kind.ts'
+import { upgraded } from '../../stored/format.ts'
+import { onnxFormat } from '../../stored/onnx.ts'
 
 /** Keys of a file's metadata. */
 export const metadataKeys = { model: 'tutti.model', table: 'tutti.table', graph: 'tutti.graph' } as const
+
+/** The metadata of a file, and the table that it describes. @throws {DataError} if a newer tutti has written it */
+export function metadataOf(
+  entries: readonly { readonly key?: string | null; readonly value?: string | null }[] | null | undefined,
+  name: string,
+): Metadata {
+  const texts = Object.fromEntries((entries ?? []).map(({ key, value }) => [key ?? '', value ?? '']))
+  const table = texts[metadataKeys.table]
+  return upgraded(onnxFormat, { ...texts, table: table ? parseJson(table) : undefined }, name)
+}
+
+interface Metadata {
+  readonly [metadataKeys.model]?: string
+  /** The fingerprint of the graph. Without it, the graph counts as unchanged. */
+  readonly [metadataKeys.graph]?: string
+  readonly table: TableJSON | undefined
+}
 
 /** A column, with the name of its graph input if that is different. */
 export interface ColumnJSON extends ColumnInfo {
@@ -100,8 +120,8 @@ export interface PolicyJSON {
     readonly bounds?: { readonly low: readonly number[]; readonly high: readonly number[] }
     readonly players?: number
   }
-  /** Whether `tutti predict` answers with actions. For files of version 0.3 with discrete actions, it ranks all outputs. */
-  readonly answersActions?: boolean
+  /** Whether `tutti predict` ranks all outputs, instead of answering with actions. */
+  readonly ranksOutputs?: boolean
   /** For the best policy of a run: the step and the mean return of its evaluation. */
   readonly best?: { readonly step: number; readonly metric: number }
 }

@@ -5,6 +5,8 @@ import { lowerPreparation } from '../../data/preprocessing/lower.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { lowerGraph, type LowerOptions } from '../runtime/lower.ts'
 import { type EncodedOnnx, joinOnnx, OnnxBuilder } from '../../base/files/onnx.ts'
+import { metadataHeadOf } from '../../stored/format.ts'
+import { onnxFormat } from '../../stored/onnx.ts'
 import type { Model } from '../model.ts'
 import { parameterLength } from '../parameter.ts'
 import { scoresClasses, scoresOf } from '../scores.ts'
@@ -58,6 +60,7 @@ export function encodeOnnx(
   const known: TableJSON = preparation ? { ...table, preparation: preparation.toJSON() } : table
   const parameters = new Set(model.parameters.map(({ name }) => name))
   const metadata = (graph: object): Record<string, string> => ({
+    ...metadataHeadOf(onnxFormat),
     [metadataKeys.model]: JSON.stringify(model),
     ...(Object.keys(known).length === 0 ? {} : { [metadataKeys.table]: JSON.stringify(known) }),
     [metadataKeys.graph]: fingerprint(graph, parameters),

@@ -49,10 +49,8 @@ export class Policy<Action = number> implements AsyncDisposable {
   readonly #memory: Float32Array
 
   constructor({ model, values, table }: TrainedModel, environment: EnvironmentSpec<Action>) {
-    this.model = new TrainedModel(model, values, {
-      ...table,
-      policy: { ...table.policy, environment: infoOf(environment), answersActions: true },
-    })
+    const { ranksOutputs: _, ...known } = table.policy ?? {}
+    this.model = new TrainedModel(model, values, { ...table, policy: { ...known, environment: infoOf(environment) } })
     this.environment = environment
     this.#memory = new Float32Array(memoryWidthOf(model))
   }

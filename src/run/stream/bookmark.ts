@@ -6,6 +6,8 @@ import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { bookmarkName } from '../../systems/streams/parts/live-rows.ts'
 import { openTensors, readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import { upgraded } from '../../stored/format.ts'
+import { bookmarkFormat } from '../../stored/stream.ts'
 import type { Undelivered } from './outbox.ts'
 import type { TextPlace } from './rows/piece-reader.ts'
 import type { StreamTable } from './rows/stream-table.ts'
@@ -52,7 +54,7 @@ export function readBookmark(dir: string): Bookmark {
   using file = openTensors(folder, readManifest(folder), 0)
   const bytes = file.names.includes(bookmarkName) ? file.read(bookmarkName)?.values : undefined
   const bookmark = bytes && objectIn(new TextDecoder().decode(bytes))
-  if (bookmark) return bookmark as unknown as Bookmark
+  if (bookmark) return upgraded<Bookmark>(bookmarkFormat, bookmark, folder)
   throw new CheckpointError(
     `resume: ${dir} cannot be resumed — expected the folder of a stream, got another run (use tutti run or tutti fit)`,
   )

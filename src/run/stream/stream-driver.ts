@@ -19,6 +19,8 @@ import { extremeText } from '../../systems/streams/parts/extreme-values.ts'
 import { modelFile, StreamModel } from './stream-model.ts'
 import type { StreamProgress, StreamSpec } from './stream-spec.ts'
 import { withoutLogins } from '../../fabric/broker/broker-url.ts'
+import { headOf } from '../../stored/format.ts'
+import { bookmarkFormat } from '../../stored/stream.ts'
 
 /** The time between two progress events, in ms. */
 const progressMs = 1000
@@ -215,6 +217,7 @@ export class StreamDriver {
     await within(deliveryMs, this.outbox.sent)
     this.#bookmarkedWaitingRow = this.outbox.firstWaitingRow
     return JSON.stringify({
+      ...headOf(bookmarkFormat),
       ...{ spec: start.spec, table, place, ...this.#counts, outputBytes: output?.bytes ?? 0 },
       // A queue sends the rows of these predictions again.
       undelivered: source.queue ? [] : this.outbox.undelivered,

@@ -20,6 +20,8 @@ import { type Answerer, answerer, columnInputs } from '../../nn/inference/answer
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import { type ColumnBlock, matchedTable, rawColumns, type TrainedColumns } from '../../data/preprocessing/column-block.ts'
 import { remembered } from '../../data/preprocessing/remembered.ts'
+import { metadataHeadOf, upgraded } from '../../stored/format.ts'
+import { streamModelFormat } from '../../stored/stream.ts'
 
 /** The name of the model in a run folder. */
 export const modelFile = 'model.safetensors'
@@ -56,11 +58,12 @@ export class StreamModel {
 
   static #decode(bytes: Uint8Array, path: string, system: StreamSystem | undefined): StreamModel {
     const { tensors, metadata } = decodeSafetensors(bytes, path)
-    const { estimator, system: id = '', options = '{}', table = '{}' } = metadata
+    const { estimator } = metadata
     if (estimator !== streamModelKind)
       throw new CheckpointError(
         `load: ${path} contains ${estimator ?? 'no model'} — expected the model of a stream (open other models with load)`,
       )
+    const { system: id = '', options = '{}', table = '{}' } = upgraded<typeof metadata>(streamModelFormat, metadata, path)
     const found = system ?? systems[id]
     if (found?.id !== id || !isStreamSystem(found))
       throw new ConfigError(`load: the custom system ${id} learned ${path} — expected it as the option system`)
@@ -150,6 +153,7 @@ export class StreamModel {
     if (/\.onnx$/i.test(path))
       throw new ConfigError('save: the model of a stream cannot be written as ONNX — expected a path that ends in .safetensors')
     const notes = {
+      ...metadataHeadOf(streamModelFormat),
       estimator: streamModelKind,
       system: this.system.id,
       options: JSON.stringify(this.#options),

@@ -16,7 +16,7 @@ export interface StreamColumn extends ColumnInfo {
 export interface CsvFormat extends CellSyntax {
   /** The fields of the header, as they are written. */
   readonly header: readonly string[] | undefined
-  /** Present for the result of a query, unless tutti 0.4.0 began the stream. */
+  /** Present for the result of a query that has kept its types. A resumed stream copies its source in the same way. */
   readonly types?: SourceTypes
 }
 
@@ -26,7 +26,7 @@ export interface StreamTable {
   readonly names: readonly string[]
   readonly isNamed: boolean
   readonly features: readonly StreamColumn[]
-  /** Absent if there are none, and in streams that tutti 0.3.0 began. */
+  /** Absent if there are none. */
   readonly derived?: readonly DerivedFeature[]
   /** Its `words` are the classes, in the order of their first rows. */
   readonly target: StreamColumn | undefined

@@ -19,7 +19,7 @@ export interface ClassScores {
   readonly slope: Float64Array
   readonly center: Float64Array
   readonly curve: Float64Array
-  /** For counts: the sum of the smoothed counts of each class, `[classes]`. Older files do not have it. */
+  /** For counts: the sum of the smoothed counts of each class, `[classes]`. Only `partialFit` needs it. */
   readonly totals?: Float64Array
 }
 

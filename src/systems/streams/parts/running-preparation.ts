@@ -22,7 +22,7 @@ export class RunningPreparation {
   readonly width: number
   /**
    * The statistics of the target, and then those of each column. A text column has its count, and the count of each category. The state of
-   * `extremes` follows, except in older files.
+   * `extremes` follows. If a saved state ends before it, `extremes` starts anew.
    */
   readonly state: F64
   /** The part of `state` before that of `extremes`. */

@@ -11,7 +11,7 @@ export interface BoostedTrees {
   readonly prior: Float64Array
   /** Loss after each round. */
   readonly losses: Float64Array
-  /** Loss of the prior. Runs of earlier versions do not have it. */
+  /** Loss of the prior. Without it, early stopping counts the first round as a gain. */
   readonly lossOfPrior?: number
   /** The total gain of the splits on each column. */
   readonly gains?: Float64Array

@@ -1,4 +1,4 @@
-/** The exponential smoothing of forecasters from version 0.4. Their answers must stay the same, so do not improve it. */
+/** Exponential smoothing with the best rates of a fixed grid. Saved forecasters must keep their answers, so do not improve it. */
 import { type Frame, meanOver, type Past } from '../past.ts'
 
 /** The first seasonal terms, and whether they are factors instead of summands. */

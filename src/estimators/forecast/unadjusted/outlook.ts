@@ -1,12 +1,11 @@
-import type { Calibration } from '../intervals.ts'
 import { seasonalNaive } from '../local/naive.ts'
 import type { Outlook } from '../outlook.ts'
 import { type Frame, type Past, usualChange } from '../past.ts'
 import { smoothing } from './smoothing.ts'
 
-/** The outlook of a forecaster from version 0.4. It adjusts nothing, and its intervals have one unit for all steps. */
-export function releasedOutlook(past: Past, frame: Frame & Partial<Calibration>): Outlook {
-  const [{ values }, { horizon, seasons, lag = 1 }] = [past, frame]
+/** The outlook from the values as they are. Its intervals have one unit for all steps, which is the usual change over `lag` steps. */
+export function unadjustedOutlook(past: Past, frame: Frame, lag: number): Outlook {
+  const [{ values }, { horizon, seasons }] = [past, frame]
   const [naive, flat] = [seasonalNaive(values, seasons[0] ?? 1, horizon), seasonalNaive(values, 1, horizon)]
   const change = usualChange(values, lag, Math.max(3 * lag, 56)) || usualChange(values, lag)
   const unit = change + (values.length < 4 ? Math.abs(flat[0]) / (2 * values.length) : 0)

@@ -1,0 +1,29 @@
+/** The metadata in the safetensors file of a forecaster. Its entry `content` is JSON. */
+import { CheckpointError } from '../base/errors.ts'
+import { type Format, metadataFields, type Plain } from './format.ts'
+
+/** 0.4.0 had no known columns, adjusted no series, and gave all of them one timeline for ever. */
+function unadjustedContent({ setup: { lag, ...setup }, series, ...content }: Plain): Plain {
+  const reading = { targetFormat: {}, areKeysExact: false, knownColumns: [], gaps: 'unknown', keepsTimeline: true }
+  return {
+    ...content,
+    setup: { ...reading, ...setup, unadjusted: { lag } },
+    series: series.map((each: Plain) => ({ ...each, timeline: 0 })),
+    timelines: [setup.timeline],
+  }
+}
+
+/** 0.5.0 marked its own files with `rules`, and did not use `lag`. */
+function forecasterFrom1(metadata: Plain): Plain {
+  const content = JSON.parse(metadata['content'])
+  const { rules, lag: _, ...setup } = content.setup
+  return { ...metadata, content: JSON.stringify(rules ? { ...content, setup } : unadjustedContent(content)) }
+}
+
+export const forecasterFormat: Format = {
+  kind: 'tutti-forecaster',
+  version: 2,
+  migrations: [{ upTo: 1, migrate: forecasterFrom1 }],
+  fields: metadataFields,
+  Fault: CheckpointError,
+}
