@@ -19,9 +19,19 @@ function withRequest(entry: Plain): Plain {
   return { ...entry, request: epsilon === undefined ? {} : { epsilon: Number(epsilon) } }
 }
 
+/** In 0.5.0, `olderDates: false` let a site read months as dates. The rules are not checked yet, so they may have any form. */
+function rulesFrom1(rules: Plain): Plain {
+  const named = Object.entries<Plain | null>(rules['tables'] ?? {}).filter(([, table]) => typeof table?.['read']?.olderDates === 'boolean')
+  const changed = named.map(([name, table]) => {
+    const { olderDates, ...read } = table!['read']
+    return [name, { ...table, read: { findsMonths: !olderDates, ...read } }]
+  })
+  return changed.length === 0 ? rules : { ...rules, tables: { ...rules['tables'], ...Object.fromEntries(changed) } }
+}
+
 export const siteFormat = formatOf('tutti-site', { migrations: [{ upTo: 1, migrate: withFirstTrusted }] })
 /** The owner may leave out the head, so the defaults of the rules must never depend on it. */
-export const rulesFormat = formatOf('tutti-rules')
+export const rulesFormat = formatOf('tutti-rules', { version: 2, migrations: [{ upTo: 1, migrate: rulesFrom1 }] })
 export const approvalFormat = formatOf('tutti-approval')
 export const useFormat = formatOf('tutti-use')
 export const modelCountFormat = formatOf('tutti-model-count')

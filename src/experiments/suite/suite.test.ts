@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { slow } from '../../../tests/slow.ts'
 import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
 import { type RunRow, summarizeRun } from '../../engine/records/summary.ts'
+import { upgraded } from '../../stored/format.ts'
+import { partFormat } from '../../stored/suite.ts'
 import { systems } from '../../systems/index.ts'
 import { timeToScore } from '../compare/verdict/case.ts'
 import { conditionsOf } from '../publish/conditions.ts'
@@ -94,7 +96,7 @@ describe('an experiment', () => {
     })
     const compressed = ['topk', 'natc'].map((system) => run(system, '100 Mbit/s', seconds))
     const rows = [run('bsp', '1 Gbit/s', 3), run('bsp', '100 Mbit/s', 15), ...compressed]
-    expect(answerOf(syncPart(1, {}, { rows }), 'network')).toMatchObject({
+    expect(answerOf(upgraded(partFormat, syncPart(1, {}, { rows }), ''), 'network')).toMatchObject({
       outcome: 'unclear',
       sentence: expect.stringMatching(/15.0 s at 100 Mbit.*two defects of tutti/),
     })

@@ -177,7 +177,7 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   const request = {
     ...{ options: systemOptions, maxSteps: Number.MAX_SAFE_INTEGER },
     input: { live: { ...live, dates } },
-    // The fingerprints of older checkpoints lack `dates`.
+    // `dates` follows from the table, which a resumed stream keeps.
     matched: { live },
     described: {
       workload: `stream/${basename(name)}`,

@@ -45,9 +45,9 @@ async function withTable<Result>(
   using copy = remoteKind(file) && (await localCopy(file, { query, encoding: options.encoding, ...(signal && { signal }) }))
   const path = copy?.path ?? file
   const reader = await findReader(path)
-  // A century that depends on the rows could differ between sites and between exports. Months as dates would change the ids of 0.4.0.
+  // These defaults decide the ids of the rows, and thus which rows are held out. So they must never change.
+  // A century that depends on the rows could differ between sites and between exports.
   const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full', firstYear: usualFirstYear, findsMonths: false }
-  // The rules of 0.4.0 lack this option. Other types would change the ids of their rows, and thus which rows are held out.
   const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
   const table = tableOf(await readFile(path, { ...full, ...guessing, ...options, target: 'none' } as object))
   requireUsualCentury(table)

@@ -32,7 +32,7 @@ async function siteWith(rows: readonly Row[], given: object = {}, more: object =
 const selection: Selection = { table: 't', columns: [], heldOut: 3, leastCount: 10 }
 const described = (site: Task, more = {}) => describeAtSite({ task: 'describe', table: 't', isPrivate: false, ...more }, site)
 
-it('gives the rows of Parquet their old ids under rules of 0.4.0, and keeps its texts under new rules', async () => {
+it('guesses the types of Parquet, unless the rules keep its texts', async () => {
   const [file, doses] = [join(dir, 'rows.parquet'), ['1.5', '2', 'NA']]
   parquetWriteFile({ filename: file, columnData: [{ name: 'dose', data: doses }] })
   const rows = doses.map((dose) => ({ dose }))
@@ -40,16 +40,18 @@ it('gives the rows of Parquet their old ids under rules of 0.4.0, and keeps its 
   expect((await siteWith(rows, { file, read: usualReading })).table.column('dose').words).toEqual(doses)
 })
 
-it.each([undefined, usualReading])('reads dates by the fixed rules of 0.4.0 with %o', async (read) => {
+it.each([undefined, usualReading])('reads dates by fixed rules with %o', async (read) => {
   const rowsWith = (...births: string[]) => births.map((born, at) => ({ born, month: `Jan-${98 + at}`, dose: 0.5 }))
   const [short, long] = [rowsWith('6/15/68', '6/15/80'), rowsWith('2068-06-15', '1980-06-15')]
   const { table } = await siteWith(short, { read })
   expect(table.ids).toEqual((await siteWith(long)).table.ids)
   expect(table.columns).toMatchObject([{ date: 'month' }, { words: ['Jan-98', 'Jan-99'] }, {}])
   expect(table.warnings).toEqual([expect.stringContaining('born has dates in 2068; if you mean 1968')])
-  const newer = { read: { ...read, findsMonths: true } }
-  expect((await siteWith(long, newer)).table.column('month').date).toBe('year')
-  await expect(siteWith(short, newer)).rejects.toThrow('born may need another century')
+  // Stored rules may have `olderDates`.
+  for (const months of [{ findsMonths: true }, { olderDates: false }])
+    expect((await siteWith(long, { read: { ...read, ...months } })).table.column('month').date).toBe('year')
+  expect((await siteWith(short, { read: { ...read, olderDates: true } })).table.ids).toEqual(table.ids)
+  await expect(siteWith(short, { read: { ...read, firstYear: 1930 } })).rejects.toThrow('born may need another century')
 })
 
 describe('the dictionary', () => {
