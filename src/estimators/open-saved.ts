@@ -29,7 +29,7 @@ export type Saved =
 
 /** How to open a file. */
 export interface Opening extends Omit<ImportOptions, 'external'> {
-  /** Decides how an ONNX file is read (default: as a network if that is possible, unless tutti 0.4 ran it as it is). */
+  /** Decides how an ONNX file is read (default: as a network if that is possible). */
   readonly kind?: string | undefined
   readonly system?: StreamSystem | undefined
 }
@@ -59,8 +59,7 @@ async function openFile(who: string, path: string, { kind, system, ...options }:
     const model = (await import('../nn/inference/trained-model.ts')).loadModel(path, options)
     const mayBeTransformer = content === 'converted' && kind === undefined && options.output === undefined
     if (mayBeTransformer && (await hasSeveralValues(model))) return asOnnx()
-    const isFree = kind === undefined && Object.keys(options).length === 0
-    return isFree && (await import('./was-onnx-model.ts')).wasOnnxModel(who, path, model.model) ? asOnnx() : { kind: 'network', model }
+    return { kind: 'network', model }
   } catch (error) {
     if (!(error instanceof DataError) || kind === 'network') throw error
     // Forests and other models of skl2onnx have operators that no network has.

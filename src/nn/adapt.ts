@@ -9,10 +9,9 @@ import { GraphBuilder, type Value } from './graph/builder.ts'
 import { elementCount, type Graph, type Node, type NodeOf, parameterPrefix } from './graph/graph.ts'
 import { prune } from './graph/prune.ts'
 import { type Kind, kinds, required, requireOptions } from '../base/option-checks.ts'
-import { byFormerName, matcherOf, warnOfFormerMatches } from './freeze.ts'
+import { matcherOf } from './freeze.ts'
 import { initialise } from './initialise.ts'
 import { type InputShapes, Model } from './model.ts'
-import { noteChange } from './older-import.ts'
 import { init, parameterLength, type ParameterSpec } from './parameter.ts'
 import type { Weighted } from './replace-head.ts'
 import { derivedFrom } from '../base/memory/mapped.ts'
@@ -78,7 +77,6 @@ export function adapt<I extends InputShapes>({ model, values }: Weighted<I>, opt
   const isHead = ({ name }: ParameterSpec): boolean => head !== undefined && [`${head}.weight`, `${head}.bias`].includes(name)
   const parameters = model.parameters.flatMap((spec) => [isHead(spec) ? spec : held(spec), ...(factors.get(spec.name) ?? [])])
   const result = new Model({ ...model.toJSON(), inputs: model.inputs, graph, parameters })
-  noteChange(model, result, adapt, options)
   return { model: result, values: { ...values, ...fresh } }
 }
 
@@ -103,7 +101,6 @@ export function mergeSome<I extends InputShapes>({ model, values }: Weighted<I>,
     const rows = plain.parameters.find((spec) => spec.name === name)!.shape[0]!
     merged[name] = plusProduct(valuesOf(product), valuesOf(left), valuesOf(right), { rows, groups: groupsOf(product), factor })
   }
-  noteChange(model, plain, merge)
   return { model: plain, values: merged }
 }
 
@@ -173,13 +170,7 @@ function chosen(model: Model, targets: readonly Target[], layers: AdaptOptions['
   const matches = [layers].flat().flatMap((pattern) => {
     const matching = (each: string): Target[] => targets.filter(({ layer, weight }) => [layer, weight.name].some(matcherOf(each)))
     const found = matching(pattern)
-    const renamed = byFormerName(model, (name) => [name, name.replace(/\.weight$/, '')].some(matcherOf(pattern)))?.flatMap(matching)
-    if (found.length > 0) {
-      const missed = renamed?.filter((target) => !found.includes(target)).map(({ weight }) => weight.name)
-      warnOfFormerMatches('adapt', pattern, missed)
-      return found
-    }
-    if (renamed?.length) return renamed
+    if (found.length > 0) return found
     const names = [...targets.slice(0, 8).map(({ layer }) => layer), ...(targets.length > 8 ? ['…'] : [])]
     const near = [`*.${pattern}`, `${pattern}.*`].find((each) => matching(each).length > 0)
     const hint = near === undefined ? '* matches any characters' : `did you mean ${near}?`

@@ -1,11 +1,7 @@
 import { ConfigError } from '../base/errors.ts'
 import { parameterPrefix } from './graph/graph.ts'
 import { type Kind, requireKind } from '../base/option-checks.ts'
-import { warn } from '../base/warn.ts'
 import { type InputShapes, Model } from './model.ts'
-import { noteChange } from './older-import.ts'
-import type { Weighted } from './replace-head.ts'
-import { someOf } from './state-dict.ts'
 
 /**
  * Returns a copy of the model in which training does not change the matching parameters. A batch norm with frozen running statistics uses
@@ -18,16 +14,7 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
   requireKind('freeze', 'pattern', patternKind, patterns)
   const fits = patterns.map((each) => {
     const fit = matcherOf(each)
-    const renamed = byFormerName(model, fit)
-    if (model.parameters.some(({ name }) => fit(name))) {
-      warnOfFormerMatches(
-        'freeze',
-        each,
-        renamed?.filter((name) => !fit(name)),
-      )
-      return fit
-    }
-    if (renamed) return (name: string) => renamed.includes(name)
+    if (model.parameters.some(({ name }) => fit(name))) return fit
     const names = model.parameters.map(({ name }) => name)
     const beginning = names.some((name) => name.startsWith(`${each}.`))
     const hint = beginning ? `did you mean ${each}.*?` : '* matches any characters'
@@ -41,23 +28,7 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
   )
   const isFrozen = (name: string): boolean => fitting(name) || twins.some((pair) => pair.includes(name) && pair.some(fitting))
   const parameters = model.parameters.map((spec) => (isFrozen(spec.name) ? { ...spec, update: 'nothing' as const } : spec))
-  const frozen = new Model({ ...model.toJSON(), inputs: model.inputs, parameters })
-  noteChange(model, frozen, freezeWeighted, patterns)
-  return frozen
-}
-
-const freezeWeighted = ({ model, values }: Weighted, patterns: readonly string[]): Weighted => ({ model: freeze(model, patterns), values })
-
-/** Today's names take precedence, so an old pattern may match less than it did. */
-export function warnOfFormerMatches(who: string, pattern: string, missed: readonly string[] = []): void {
-  if (missed.length > 0)
-    warn(`${who}: in tutti 0.4, ${pattern} also matched ${someOf([...new Set(missed)])} (add these names if you mean them)`)
-}
-
-/** The parameters whose names in tutti 0.4 match. Undefined if no such name does. */
-export function byFormerName({ stateDict }: Model, matches: (name: string) => boolean): string[] | undefined {
-  const found = Object.entries(stateDict?.formerNames ?? {}).filter(([name]) => matches(name))
-  return found.length === 0 ? undefined : found.flatMap(([, parameters]) => parameters)
+  return new Model({ ...model.toJSON(), inputs: model.inputs, parameters })
 }
 
 const patternKind: Kind = {

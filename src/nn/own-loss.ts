@@ -6,12 +6,11 @@
  */
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import { upTo } from '../base/up-to.ts'
-import { isDataset } from '../data/dataset.ts'
 import { hasOwnLoss, withoutLoss } from './forms.ts'
 import { GraphBuilder, type Value } from './graph/builder.ts'
 import { elementsPerSample, formatShape, isBatchDim, outputNamed, parameterPrefix, type Shape } from './graph/graph.ts'
 import { ancestorsOf } from './graph/prune.ts'
-import { addJoined, copyNodes, joinedInputs, joinedParts } from './join-inputs.ts'
+import { addJoined, copyNodes, joinedInputs } from './join-inputs.ts'
 import { Model } from './model.ts'
 
 /**
@@ -72,12 +71,6 @@ export function prefersOwnLoss(model: Model): boolean {
 export function labelWidth({ graph }: Pick<Model, 'graph'>): number {
   const target = graph.inputs.find(({ name }) => name === 'target')
   return target ? elementsPerSample(target.shape) : 0
-}
-
-/** Whether rows are an object of arrays by name, in which one has the name of a label. */
-export function namesLabels(model: Model, rows: unknown): boolean {
-  if (!hasOwnLoss(model) || typeof rows !== 'object' || rows === null || isDataset(rows)) return false
-  return joinedParts(model.graph, 'target').some(({ name }) => Object.hasOwn(rows, name))
 }
 
 /** The model without its loss. The parameters that only the loss reads are frozen, so that an export still has them. */

@@ -24,7 +24,7 @@ export interface StateDict {
   readonly skipped?: readonly string[]
   /** Says that the module seems to compute a loss that tutti does not use. */
   readonly lossWarning?: string
-  /** For each name that only tutti 0.4 used, the parameters that it stands for. A constant has none. */
+  /** No code reads this table, but stored fingerprints include it (`stored/imported-names.ts`). @internal */
   readonly formerNames?: Readonly<Record<string, readonly string[]>>
 }
 

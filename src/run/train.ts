@@ -19,7 +19,7 @@ import { ownersOf } from './owners.ts'
 import { measureCosts, type MeasureOptions } from './plan/measured-costs.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
-import { olderModel } from './prepare/older-model.ts'
+import { withResumedModel } from './prepare/resumed-model.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
 import { requireDevice, requireFitsDevice } from './prepare/device.ts'
 import { withFastestBackend } from './prepare/backend.ts'
@@ -69,10 +69,9 @@ export function train(spec: TrainSpec | AgentSpec, options?: RunOptions): Promis
 /** {@link train} for callers that handle an interruption themselves. It plans the job, runs it and collects the model. */
 export function runTraining(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
 export function runTraining(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
-export async function runTraining(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
+export async function runTraining(asked: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
   using _warnings = warningScope()
-  const older = olderModel((given as Partial<TrainSpec> | undefined)?.model, given as TrainSpec)
-  if (older) return await runTraining({ ...(given as TrainSpec), model: await older }, options)
+  const given = withResumedModel(asked as TrainSpec) as TrainSpec | AgentSpec
   const sites = ownersOf((given as Partial<TrainSpec> | undefined)?.data)?.delegate
   if (sites) return await sites.train(given as TrainSpec, options)
   await using _threads = threadsAhead(given)

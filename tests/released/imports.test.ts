@@ -1,13 +1,13 @@
-/** What 0.4.0 did with the ONNX files of other programs still works, although the import has changed. */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+/** The runs of 0.4.0 on the ONNX files of other programs still resume, although the import now finds other parameters. */
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { data, load, loadModel, optim, readRun, train, type TrainedModel } from '../../dist/index.js'
+import { data, load, loadModel, optim, readRun, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { slow, slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { like } from './like.ts'
-import { predictedFiles, runs, uses, valuesOf } from './programs/0.4.0/imports.ts'
+import { predictedFiles, runsWith, uses, valuesOf } from './programs/0.4.0/imports.ts'
 
 const folder = tempFolder('imports')
 cpSync(new URL('./0.4.0/imports', import.meta.url), folder, { recursive: true })
@@ -23,21 +23,26 @@ it.each(predictedFiles)('tutti predict answers as the release does for %s', slow
   expect(JSON.parse(stdout).predictions).toEqual(like(answers[name]))
 })
 
-it.each(Object.entries(runs))('the script %s resumes twice, and learns what the release learns', slow, async (name, run) => {
-  const resume = (steps: number) => run(folder, { until: { steps }, out: at(name), resume: at(name) })
-  expect(valuesOf((await resume(4)).model)).toEqual(like(answers[name], 5))
-  expect(Object.keys((await resume(5)).model.values)).toEqual(Object.keys(answers[name]))
-})
+it.each(Object.entries(runsWith('first', 'second')))(
+  'the script %s resumes twice, and learns what the release learns',
+  slow,
+  async (name, run) => {
+    const resume = (steps: number) => run(folder, { until: { steps }, out: at(name), resume: at(name) })
+    expect(valuesOf((await resume(4)).model)).toEqual(like(answers[name], 5))
+    expect(Object.keys((await resume(5)).model.values)).toEqual(Object.keys(answers[name]))
+  },
+)
 
-it('tutti run resumes with the ONNX file of a folder', slow, async () => {
+it('tutti run resumes with the ONNX file of a folder, even if the run was killed before it saved a model', slow, async () => {
+  rmSync(at('command/model.onnx'))
   const settings = JSON.parse(readFileSync(at('command/command.json'), 'utf8'))
   writeFileSync(at('command/command.json'), JSON.stringify({ ...settings, model: at('encoder'), data: at('texts.csv') }))
   expect(await tutti('run', '--resume', at('command'), '--steps', '4')).toMatchObject({ exitCode: 0 })
   expect(valuesOf(loadModel(at('command')))).toEqual(like(answers['command'], 5))
 })
 
-it('a new run of that command freezes the same matrix, and warns of the tensor that the file lacks', slow, async () => {
-  const flags = ['--freeze', 'linear.weight', '--steps', '2', '--out', at('new')]
+it("a new run with PyTorch's name freezes the same matrix, and warns of the tensor that the file lacks", slow, async () => {
+  const flags = ['--freeze', 'first.weight', '--steps', '2', '--out', at('new')]
   using warnings = vi.spyOn(process, 'emitWarning')
   await tutti('run', '--model', at('encoder'), '--data', at('texts.csv'), ...flags)
   expect(warnings.mock.calls.join()).toContain('the ONNX file lacks unused')
@@ -50,21 +55,16 @@ it('tutti run learns the target of a table if the only output is named loss', sl
   expect(readRun(at('claims')).config.options).toMatchObject({ loss: 'mean-squared-error' })
 })
 
-it('accepts the former names in patterns, also after saving', () => {
-  const trained = ({ model }: TrainedModel) => model.parameters.filter(({ update }) => update !== 'nothing').map(({ name }) => name)
-  loadModel(at('encoder/onnx/model.onnx')).save(at('saved.onnx'))
-  const model = loadModel(at('saved.onnx'))
-  expect(trained(model.freeze('linear*'))).toEqual(['words.weight', 'last.weight', 'last.bias'])
-  expect(trained(model.freeze(Object.keys(answers['adapted']).filter((name) => !name.includes('adapter'))))).toEqual([])
-  expect(trained(model.adapt({ rank: 2, layers: 'linear_1' }))).toEqual(['second.adapter.up', 'second.adapter.down'])
-  expect(() => model.freeze('linear_7.weight')).toThrow('unknown parameter')
-  using warnings = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
-  model.freeze('l*')
-  expect(warnings.mock.calls.join()).toContain('l* also matched first.weight')
+it('keeps the table of former names that the fingerprints of 0.5.0 include, but rejects those names', () => {
+  const model = loadModel(at('encoder/onnx/model.onnx'))
+  expect(JSON.stringify(model.model.stateDict?.formerNames)).toBe(
+    '{"slice_1":[],"linear.weight":["first.weight"],"linear_1.weight":["second.weight"]}',
+  )
+  expect(() => model.freeze('linear.weight')).toThrow('unknown parameter')
 })
 
-it('says how to train a file that the release could only run', async () => {
+it('says how to train a file that was opened as an OnnxModel', async () => {
   const spec = { data: data.fromArrays({ features: [[1, 2]], target: [0] }), optimizer: optim.adam(), until: { steps: 1 } }
-  await expect(train({ ...spec, model: (await load(at('sine.onnx'))) as never })).rejects.toThrow("kind: 'network'")
-  expect(Object.keys((await load(at('sine.onnx'), { kind: 'network' })).values)).toEqual(['w'])
+  await expect(train({ ...spec, model: (await load(at('sine.onnx'), { kind: 'onnx' })) as never })).rejects.toThrow("kind: 'network'")
+  expect(await load(at('sine.onnx'))).toMatchObject({ values: { w: expect.any(Float32Array) } })
 })

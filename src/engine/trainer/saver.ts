@@ -244,9 +244,8 @@ export class Saver {
       const length = (name.startsWith(bestPrefix) ? withBest : tensors).readInto(name, into, span)
       if (length === into.length) return into
       const what = /^slot\d+\//.test(name) ? 'optimiser' : 'model'
-      const ifOlder = job.model.stateDict ? '; if tutti 0.4 has started the run, load the model with guessParameters: true' : ''
       throw new CheckpointError(
-        `resume: ${dir} was written with another ${what} — expected ${into.length} elements of ${name}, got ${length} (use the same ${what}${ifOlder})`,
+        `resume: ${dir} was written with another ${what} — expected ${into.length} elements of ${name}, got ${length} (use the same ${what})`,
       )
     }
     const renewed = isRegrouped ? neighbourArrays(job.program, buffers) : undefined

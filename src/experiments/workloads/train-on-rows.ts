@@ -12,7 +12,6 @@ import { trainSpec } from './run.ts'
 import { tableWorkload } from './table-workload.ts'
 import { findSystem } from '../../systems/index.ts'
 import { rowRulesOf } from '../../run/launch/same-rows.ts'
-import { olderModel } from '../../run/prepare/older-model.ts'
 import { pairColumns, translatorWorkload } from './translator.ts'
 import type { Model } from '../../nn/model.ts'
 import { nodeWorkload } from './node-workload.ts'
@@ -48,7 +47,7 @@ export async function trainOnRows(all: Dataset, options: RowsOptions = {}, run: 
   const { edges, model: chosen = edges && ownDefaults.nodes.model, adapt, freeze, ...others } = options
   const { system: named = automatic, seed, rows: most = all.rows } = others
   const system = named === automatic ? undefined : findSystem(named)
-  const model = (await olderModel(chosen, others)) ?? chosen ?? defaultModelFor(system, others.train?.optimizer?.kind)
+  const model = chosen ?? defaultModelFor(system, others.train?.optimizer?.kind)
   const isTrained = model instanceof TrainedModel
   const isTranslator = model === ownDefaults.translator.name
   if (typeof model === 'string' && !isModelName(model) && !isTranslator) {

@@ -3,7 +3,6 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { warn } from '../../base/warn.ts'
-import { olderImports } from '../older-import.ts'
 import type { PretrainedOptions as FileOptions } from '../pretrained/read-pretrained.ts'
 import { TrainedModel } from './trained-model.ts'
 import { watchValues } from './unseen-values.ts'
@@ -23,7 +22,6 @@ export const pretrainedOptions = {
     fits: (names: unknown) => Array.isArray(names) && names.length === 2 && names.every(kinds.text.fits),
   },
   imageSize: kinds.count,
-  guessParameters: kinds.flag,
   offline: kinds.flag,
   signal: kinds.signal,
   onProgress: true,
@@ -47,8 +45,6 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
   const { model, values, table, warning } = await withListeners(options, (watched) => readPretrained(from, watched))
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
-  const { signal: _, ...lasting } = options
-  if (model.stateDict) olderImports.set(model, () => readPretrained(from, { ...lasting, guessParameters: true }))
   if (warning !== undefined) warn(warning)
   const { maxTokens, textColumn: column, textPair } = options
   if (!table.text && (maxTokens ?? column) !== undefined)

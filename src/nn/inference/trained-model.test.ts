@@ -91,7 +91,7 @@ describe('save and loadModel', () => {
 
   test('loadModel rejects unknown options and missing files', () => {
     expect(() => loadModel(folder, { dim: {} } as object)).toThrow(
-      /loadModel: no option dim — expected name, dims, output, guessParameters \(did you mean dims\?\)/,
+      /loadModel: no option dim — expected name, dims, output \(did you mean dims\?\)/,
     )
     expect(() => loadModel(join(folder, 'none.onnx'))).toThrow(/cannot read .*none\.onnx — expected an ONNX file, or the folder/)
   })

@@ -7,8 +7,6 @@ import { adapt, type AdaptOptions, merge } from '../adapt.ts'
 import type { Origin } from '../onnx/metadata.ts'
 import { freeze } from '../freeze.ts'
 import type { Model } from '../model.ts'
-import { olderImports } from '../older-import.ts'
-import { namesLabels } from '../own-loss.ts'
 import { decodeFile, readBeside } from '../pretrained/onnx-file/decode-file.ts'
 import { importDecoded } from '../onnx/import-decoded.ts'
 import { type ImportedModel, importOnnx, type ImportOptions } from '../onnx/read.ts'
@@ -35,12 +33,9 @@ import { isUnseen, peekValues, watchValues } from './unseen-values.ts'
 import { requireDeviceChoice } from '../device-choice.ts'
 
 /** Options of {@link loadModel}. */
-export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text, guessParameters: kinds.flag }
+export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
 
 const score = { expected: 'a number from 0 to 1', fits: (value: unknown) => typeof value === 'number' && value >= 0 && value <= 1 }
-
-/** The models that have the values of their files. */
-const loaded = new WeakSet<TrainedModel>()
 
 /** A model with its parameter values. Training returns one, and can continue from one. */
 export class TrainedModel implements AsyncDisposable {
@@ -53,7 +48,6 @@ export class TrainedModel implements AsyncDisposable {
   readonly #kept = new KeptPredictor()
   readonly #keptForFew = new KeptPredictor()
   #answerer: Answerer | undefined
-  #older: TrainedModel | undefined
 
   constructor(model: Model, values: Readonly<Record<string, Float32Array>>, table: ModelTable = {}) {
     this.model = model
@@ -92,7 +86,6 @@ export class TrainedModel implements AsyncDisposable {
    */
   async predict(rows: TableRows | InputRows, given: PredictorOptions & GenerationOptions = {}): Promise<Predictions> {
     if (this.#arePrompts(rows)) return this.#generate(rows, given)
-    if (loaded.has(this) && olderImports.has(this.model) && namesLabels(this.model, rows)) return this.#predictWithLabels(rows, given)
     const [options, stop] = moveSignal('predict', given, {})
     const isFree = kinds.object.fits(options) && options.batchSize === undefined && options.device !== 'gpu'
     const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined, options.intraOpThreads) : undefined
@@ -115,13 +108,6 @@ export class TrainedModel implements AsyncDisposable {
     return this.#answerer
   }
 
-  /** For tutti 0.4, the labels of a file's loss were inputs, and the answer was the first output. */
-  async #predictWithLabels(rows: TableRows | InputRows, options: PredictorOptions): Promise<Predictions> {
-    const { model, values } = this.#older ?? (await olderImports.get(this.model)!())
-    this.#older ??= new TrainedModel(model, values)
-    return this.#older.predict(rows, options)
-  }
-
   #arePrompts(rows: unknown): boolean {
     return generates(this) && (!areTokens(rows) || (Array.isArray(rows) && rows.length === 0))
   }
@@ -134,7 +120,7 @@ export class TrainedModel implements AsyncDisposable {
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
   async close(): Promise<void> {
     SharedWeights.forget(this)
-    await Promise.all([this.#kept.close(), this.#keptForFew.close(), this.#older?.close()])
+    await Promise.all([this.#kept.close(), this.#keptForFew.close()])
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -225,7 +211,7 @@ export function loadModel(from: string, options: Omit<ImportOptions, 'external'>
   const path = statSync(from, { throwIfNoEntry: false })?.isDirectory() ? join(from, 'model.onnx') : from
   const name = basename(path).replace(/\.onnx$/, '')
   try {
-    return networkOf(importDecoded(() => decodeFile(path), { name, ...options, external: readBeside(path) }))
+    return networkOf(importDecoded(decodeFile(path), { name, ...options, external: readBeside(path) }))
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) {
       refuseEstimator(join(from, 'model.safetensors'), error)
@@ -245,9 +231,7 @@ function networkOf({ model, values, table = {} }: ImportedModel): TrainedModel {
   return whileDecoding(() => {
     const { preparation, ...known } = table
     const prepared = preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known
-    const network = new TrainedModel(model, values, prepared)
-    loaded.add(network)
-    return watchValues(network)
+    return watchValues(new TrainedModel(model, values, prepared))
   })
 }
 

@@ -3,8 +3,6 @@ import { parseJson } from '../../base/files/parse-json.ts'
 import { DataError } from '../../base/errors.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { type Model, modelFromJSON, type ModelJSON } from '../model.ts'
-import { hasOwnLoss } from '../forms.ts'
-import { olderImports } from '../older-import.ts'
 import { parameterLength } from '../parameter.ts'
 import { importForeign } from './foreign.ts'
 import type { ImportedModel, ImportOptions, ReadExternal } from './options.ts'
@@ -14,17 +12,9 @@ import { floatsOf } from './operand.ts'
 import { type ModelProto, readGraph } from './proto.ts'
 import { bytesOf, floatsIn, readTensor } from './tensor.ts'
 
-/**
- * `importOnnx` for a decoded file. It has its own module, because the public types must not need those of protobuf.
- * @param decode - May be called again, because an import overwrites the tensors of its file
- */
-export function importDecoded(decode: () => ModelProto, options: ImportOptions): ImportedModel {
-  const file = decode()
-  const imported = whileDecoding(() => importModel(file, options))
-  // A closure would keep the decoded file alive.
-  if (file.producerName !== 'tutti' && (imported.model.stateDict || hasOwnLoss(imported.model)))
-    olderImports.set(imported.model, importDecoded.bind(undefined, decode, { ...options, guessParameters: true }))
-  return imported
+/** `importOnnx` for a decoded file, whose tensors it overwrites. It has its own module, because the public types must not need those of protobuf. */
+export function importDecoded(file: ModelProto, options: ImportOptions): ImportedModel {
+  return whileDecoding(() => importModel(file, options))
 }
 
 function importModel(file: ModelProto, options: ImportOptions): ImportedModel {

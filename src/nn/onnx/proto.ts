@@ -7,7 +7,7 @@ import { graphBytes, keepNotes, notesOf } from './notes.ts'
 import { type TorchModule, withModule } from './pytorch/module.ts'
 import { type Call, callOf, isRewritten, signatureOf, sourcesOf } from './pytorch/signature.ts'
 import { readTensor } from './tensor.ts'
-import type { ImportOptions, ReadExternal } from './options.ts'
+import { changeGraph, type GraphChange, type ReadExternal } from './options.ts'
 import type { Static } from './operand.ts'
 
 /** The protobuf message of a whole file. */
@@ -53,6 +53,8 @@ export interface FileGraph {
   readonly producer: string
   /** Set if the file lists the tensors of a PyTorch module. Otherwise the import guesses which ones are parameters. */
   readonly module?: TorchModule
+  /** Whether an output named `loss` is one like any other (default: false). */
+  readonly ignoresLoss?: boolean
 }
 
 /** @throws {DataError} DATA if the bytes are not an ONNX file */
@@ -81,7 +83,7 @@ export function notOnnx(bytes: number, cause: unknown): DataError {
  * @param external - Reads weights from external data files
  * @throws {DataError} DATA if there is no graph, or a tensor cannot be read
  */
-export function readGraph(model: ModelProto, external?: ReadExternal, { guessParameters }: ImportOptions = {}): FileGraph {
+export function readGraph(model: ModelProto, external?: ReadExternal, { [changeGraph]: change }: GraphChange = {}): FileGraph {
   const { graph } = model
   if (graph === null || graph === undefined || (graph.node ?? []).length === 0) {
     throw new DataError(
@@ -102,16 +104,11 @@ export function readGraph(model: ModelProto, external?: ReadExternal, { guessPar
     types: new Map(values.map(({ name, elementType }) => [name, elementType])),
     producer: model.producerName ?? '',
   }
-  if (guessParameters) return { ...file, producer: '', nodes: file.nodes.map(withoutTraining) }
+  if (change) return change(file)
   const signature = signatureOf(notes.own)
   if (signature === undefined) return file
   const sources = new Map(values.map(({ name }, i) => [name, sourcesOf(notes.values[i])]))
   return withModule(file, signature, sources, notes.nodes.some(isRewritten))
-}
-
-/** The node without the facts that only matter for training. */
-function withoutTraining(node: FileNode): FileNode {
-  return { ...node, call: undefined, inputs: node.op === 'Dropout' ? node.inputs.slice(0, 1) : node.inputs }
 }
 
 /** Whether this is one of the two names of the standard domain. */

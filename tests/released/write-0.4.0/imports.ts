@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { loadModel } from 'tutti'
 import { type File, type FileNode, file } from '../../onnx-file.ts'
-import { predictedFiles, runs, uses, valuesOf } from '../programs/0.4.0/imports.ts'
+import { predictedFiles, runsWith, uses, valuesOf } from '../programs/0.4.0/imports.ts'
 import { folder, tidy, writeAnswers, writeLines } from './folder.ts'
 
 process.chdir('imports')
@@ -43,7 +43,7 @@ writeLines('texts.csv', ['text,label', ...texts])
 const answers: Record<string, unknown> = {}
 for (const [name, use] of Object.entries(uses)) answers[name] = await use('.')
 for (const name of predictedFiles) answers[name] = JSON.parse(tutti('predict', name, 'rows.csv', '--json')).predictions
-for (const [name, run] of Object.entries(runs)) {
+for (const [name, run] of Object.entries(runsWith('linear', 'linear_1'))) {
   await run('.', { until: { steps: 2 }, out: name })
   cpSync(name, 'resumed', { recursive: true })
   answers[name] = valuesOf((await run('.', { until: { steps: 4 }, out: 'resumed', resume: 'resumed' })).model)

@@ -18,6 +18,8 @@ import { ownWorkloadId } from './model-flag.ts'
 import { pairsFor } from './text-pairs.ts'
 import { loadCollection, readsCollection, refuseAugment } from './load-collection.ts'
 import { ownDefaults } from '../../../experiments/workloads/own-defaults.ts'
+import { changeGraph } from '../../../nn/onnx/options.ts'
+import { withoutTrainingFacts } from '../../../stored/imported-graph.ts'
 
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */
 export function isTrained(model = ''): boolean {
@@ -76,15 +78,15 @@ async function loadRows(opened: TrainedModel, settings: RunSettings, system: Any
   return fineTuningWorkload(await withTestRows(rows, settings), given, ownWorkloadId(settings), options)
 }
 
-/** A run that tutti 0.4 has started needs the parameters which that version found in an ONNX file. */
+/** Opens the model of `--model`. A resumed run gets the parameters that its checkpoint has. */
 export async function openTrained(
   { model: name = '', maxTokens, imageSize, rowRules }: RunSettings,
   output: Output,
 ): Promise<TrainedModel> {
-  const guessParameters = rowRules && !rowRules.findsInputs
-  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize, guessParameters }), output)
+  const asStored = rowRules?.findsInputs === false ? { [changeGraph]: withoutTrainingFacts } : {}
+  if (isPretrained(name)) return openPretrained(name, { ...present({ maxTokens, imageSize }), ...asStored }, output)
   const { loadModel } = await import('../../../nn/inference/trained-model.ts')
-  const trained = loadModel(findModelFile('run', name), present({ guessParameters }))
+  const trained = loadModel(findModelFile('run', name), asStored)
   if (trained.origin) output.note(`model ${originText(trained.origin)}`)
   const [fixed] = Object.keys(present({ maxTokens, imageSize }))
   if (fixed !== undefined) throw new ConfigError(`${flagOf(fixed)}: does not apply — the input of ${name} is already fixed`)

@@ -1,6 +1,7 @@
 /** Finds out which tensors of a file PyTorch trains, and what has become of each tensor of its module. */
 import type { FileGraph, FileNode } from '../proto.ts'
-import { formerNames } from './former-names.ts'
+import { formerNames } from '../../../stored/imported-names.ts'
+import * as naming from '../names.ts'
 import { restoreParameters, type Sources } from './restore.ts'
 import { keysIn, type ModuleTensor, type Signature } from './signature.ts'
 
@@ -16,7 +17,7 @@ export interface TorchModule {
   readonly ties: ReadonlyMap<string, string>
   /** The keys that the exporter has merged or cut. */
   readonly merged: readonly string[]
-  /** For each name that only tutti 0.4 used, the keys that it stood for. */
+  /** See `StateDict`. */
   readonly formerNames: ReadonlyMap<string, readonly string[]>
   /** Whether it was exported in training mode. */
   readonly isTraining: boolean
@@ -52,7 +53,7 @@ export function withModule(given: FileGraph, signature: Signature, sources: Sour
     weights: new Set([...parameters, ...derived.filter((name) => parametersIn(name).length > 0 || biases.has(name))]),
     frozen: new Set(nodes.filter(readsFixedPositions).flatMap(({ call }) => keysIn(call, signature))),
     ties,
-    formerNames: formerNames(given, graph, parameters),
+    formerNames: formerNames(given, graph, parameters, naming),
     merged: tensors.map(({ key }) => key).filter((key) => folded.has(key) || isLost(key)),
     isTraining: nodes.some(({ call }) => call?.name === '_native_batch_norm_legit_functional'),
   }

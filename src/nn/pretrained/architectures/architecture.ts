@@ -5,11 +5,10 @@ import type { Count } from '../../../base/option-checks.ts'
 import type { ModelFolder } from '../hub/model-folder.ts'
 import type { Settings } from '../settings.ts'
 import type { Weights } from '../weights.ts'
+import type { GraphChange } from '../../onnx/options.ts'
 
 /** The size of the input of a pretrained model. */
-export interface InputOptions {
-  /** Reads the ONNX file of a model as version 0.4 did, whose checkpoints need that (default: false). */
-  readonly guessParameters?: boolean
+export interface InputOptions extends GraphChange {
   /** Texts are cut after this many tokens (default: as many as the model was trained for). */
   readonly maxTokens?: Count
   /** The column of a table that has the texts (default: the one with the longest). */

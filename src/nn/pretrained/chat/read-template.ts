@@ -10,7 +10,7 @@ export async function readTemplate({ folder, config }: Pick<Source, 'folder' | '
   const settings = await optionalSettings(folder, 'tokenizer_config.json')
   const inSettings = settings.value('chat_template')
   const isGpt2 = config.json['model_type'] === 'gpt2'
-  // Older programs never asked for this file, and their caches must work without a network.
+  // A cache may lack this file, and must still work without a network.
   const inFile = await readText(folder, 'chat_template.jinja').catch((error: unknown) => {
     if (error instanceof DataError && (isGpt2 || inSettings)) return undefined
     throw error

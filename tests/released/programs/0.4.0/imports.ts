@@ -1,4 +1,4 @@
-/** Programs and commands written for 0.4.0, on the ONNX files of other programs. Each gets the folder with those files. */
+/** Programs that 0.4.0 ran on the ONNX files of other programs. Each gets the folder with those files. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { data, load, loadModel, nn, optim, runWorkload, train, TrainedModel } from 'tutti'
@@ -17,16 +17,19 @@ const encoder = (folder: string) => join(folder, 'encoder/onnx/model.onnx')
 
 export const valuesOf = ({ values }: TrainedModel) => Object.fromEntries(Object.entries(values).map(([name, own]) => [name, [...own]]))
 
-export const runs: Readonly<Record<string, (folder: string, part: Part) => Promise<{ readonly model: TrainedModel }>>> = {
+type Run = (folder: string, part: Part) => Promise<{ readonly model: TrainedModel }>
+
+/** The arguments are the names of the encoder's first two dense layers, which depend on the release. */
+export const runsWith = (first: string, second: string): Readonly<Record<string, Run>> => ({
   frozen: (folder, part) =>
-    train({ model: loadModel(encoder(folder)).freeze('linear.weight').replaceHead(2), data: tokens(), ...recipe, ...part }),
+    train({ model: loadModel(encoder(folder)).freeze(`${first}.weight`).replaceHead(2), data: tokens(), ...recipe, ...part }),
   adapted: (folder, part) => {
-    const { model, values } = nn.adapt(nn.importOnnx(readFileSync(encoder(folder))), { rank: 2, layers: 'linear_1' })
+    const { model, values } = nn.adapt(nn.importOnnx(readFileSync(encoder(folder))), { rank: 2, layers: second })
     return train({ model: new TrainedModel(model, values), data: tokens(), ...recipe, ...part })
   },
   folder: async (folder, part) =>
     runWorkload(await texts(folder), { model: await load(join(folder, 'encoder'), { kind: 'network' }), ...part }),
-}
+})
 
 const rows = [
   [0.5, -1],
@@ -39,21 +42,16 @@ async function learned(path: string, width: number) {
   return valuesOf((await train({ model: loadModel(path), data: numbers(width), ...recipe, until: { steps: 2 } })).model)
 }
 
-async function predicted(path: string) {
-  await using model = await load(path)
+async function predicted(path: string, kind: 'network' | 'onnx') {
+  await using model = await load(path, { kind })
   return [model instanceof TrainedModel, await model.predictRows(rows)]
 }
 
 export const uses: Readonly<Record<string, (folder: string) => Promise<unknown>>> = {
-  'a newer operator': (folder) => predicted(join(folder, 'sine.onnx')),
-  'a newer exponent': (folder) => predicted(join(folder, 'power.onnx')),
-  'a loss without labels': (folder) => predicted(join(folder, 'anomaly.onnx')),
-  'a loss with labels': async (folder) => {
-    await using model = loadModel(join(folder, 'labelled.onnx'))
-    return [...(await model.predict({ x: rows, wanted: [1, 2] })).values]
-  },
-  'training with labels as features': (folder) => learned(join(folder, 'labelled.onnx'), 3),
+  'a newer operator': (folder) => predicted(join(folder, 'sine.onnx'), 'onnx'),
+  'a newer exponent': (folder) => predicted(join(folder, 'power.onnx'), 'onnx'),
+  'a loss without labels': (folder) => predicted(join(folder, 'anomaly.onnx'), 'network'),
   'training to predict a loss of money': (folder) => learned(join(folder, 'money.onnx'), 2),
 }
 
-export const predictedFiles = ['sine.onnx', 'anomaly.onnx']
+export const predictedFiles = ['anomaly.onnx']
