@@ -6,7 +6,8 @@ import { workingFolder } from '../working-folder.ts'
 import { tutti } from './run-command.ts'
 
 workingFolder('stored-options')
-const start = (out: string) => tutti(...`run --workload mlp/waveform --rows 200 --system local --steps 2 --fabric virtual --out ${out}`.split(' '))
+const start = (out: string) =>
+  tutti(...`run --workload mlp/waveform --rows 200 --system local --steps 2 --fabric virtual --out ${out}`.split(' '))
 
 function edit(file: string, change: (content: ReturnType<typeof JSON.parse>) => void): string {
   const content = JSON.parse(readFileSync(file, 'utf8'))

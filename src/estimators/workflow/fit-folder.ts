@@ -29,7 +29,6 @@ import { withTimes } from '../trust/report/times.ts'
 import { recordedOrder } from '../trust/order-scores.ts'
 import type { RowRules } from '../../data/row-rules.ts'
 import { fitFormat } from '../../stored/fit.ts'
-import { headOf } from '../../stored/format.ts'
 
 /** The files of a finished workflow. A path is undefined if its file could not be written. */
 export interface FitFiles {
