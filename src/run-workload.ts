@@ -50,8 +50,7 @@ export async function runWorkload(
     const { fileNameWarnings } = await import('./estimators/trust/file-names.ts')
     for (const { message } of fileNameWarnings(what)) process.emitWarning(shownText(message), 'TuttiWarning')
     const [trained, rows] = await trainOnRows(what, options, run)
-    if (rows && options?.out !== undefined)
-      describeNetworkRows(options.out, rows, trained, (text) => process.emitWarning(text, 'TuttiWarning'))
+    if (rows && options?.out !== undefined) describeNetworkRows(options.out, rows, (text) => process.emitWarning(text, 'TuttiWarning'))
     return trained
   })
 }

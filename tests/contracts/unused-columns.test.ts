@@ -23,6 +23,7 @@ it.each([
   ['network', 'run --data rows.csv --model mlp:4 --steps 2'],
 ])('the folder of a %s has no id, and still predicts and explains', async (out, line) => {
   await tutti(...`${line} --target stays --fabric virtual --out ${out}`.split(' '))
+  expect(globSync(`${out}/{background,profile}.json`)).toHaveLength(2)
   expect(filesWithMail(`${out}/**`)).toEqual([])
   for (const command of ['predict', 'explain']) {
     const { exitCode, stderr } = await tutti(command, out, 'rows.csv', '--json')

@@ -4,6 +4,7 @@ import { writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { type Answerer, answerer, unusedColumns } from '../../nn/inference/answerer.ts'
+import { loadModel } from '../../nn/inference/trained-model.ts'
 import { ownersOf } from '../../run/owners.ts'
 import { saveBackground } from '../explain/background.ts'
 import { namesOf, profileOf, saveProfile } from '../trust/profile.ts'
@@ -21,6 +22,6 @@ export function describeRows(dir: string, rows: Dataset, model: Model, note: (te
 }
 
 /** Like {@link describeRows}, but only if the run has saved a network, and its rows are a table. */
-export function describeNetworkRows(dir: string, rows: Dataset, run: object, note: (text: string) => void): void {
-  if (isTable(rows) && 'model' in run && existsSync(join(dir, 'model.onnx'))) describeRows(dir, rows, run.model as Model, note)
+export function describeNetworkRows(dir: string, rows: Dataset, note: (text: string) => void): void {
+  if (isTable(rows) && existsSync(join(dir, 'model.onnx'))) describeRows(dir, rows, loadModel(dir), note)
 }

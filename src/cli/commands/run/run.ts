@@ -225,7 +225,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   clock.enter('report')
   if (!listed && !isFineTuning && !hasFiles && !isTextTask(settings)) {
     const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')
-    describeNetworkRows(dir, data, record, (text) => output.note(text))
+    describeNetworkRows(dir, data, (text) => output.note(text))
   }
   const stages = clock.times()
   // The run has reported a record that cannot be written.
