@@ -20,7 +20,7 @@ export function planOnGpu(
   tables: readonly string[],
   optimizer: OptimizerSpec,
 ): Pick<TrainJob, 'program' | 'layout' | 'isOneStep'> {
-  if (spec.recompute && Object.keys(program.pieces ?? {}).length > 0) {
+  if (spec.recompute && Object.keys(program.pieces ?? {}).length > 1) {
     const fix = 'use microBatches, or the option recompute of gpipe'
     throw new ConfigError(
       faultText('train: recompute does not work with this system', 'one that keeps a step whole, such as bsp', 'one that cuts it', fix),
