@@ -24,6 +24,7 @@ import { recipeOf } from '../../run/prepare/train-plan.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { type AgentSpec, planAgent, trainAgent } from '../../run/agents/train-agent.ts'
 import { describeTrainingByRoles, roleSystemOf } from '../../run/train-by-roles.ts'
+import { resumedOptions, storedOptions } from '../../run/resumed-options.ts'
 import { targetOf } from './environment-workload.ts'
 import { findWorkload, workloads } from './index.ts'
 import {
@@ -275,7 +276,10 @@ async function agentSpec(workload: AgentWorkload, options: WorkloadOptions): Pro
 
 /** The system options of a run: those of the workload that the system has, and then the caller's. */
 function systemOptionsOf(workload: AnyWorkload, options: WorkloadOptions): Record<string, unknown> {
-  return { ...optionsTakenBy(findSystem(systemOf(workload, options)), workload.systemOptions), ...options.systemOptions }
+  const system = findSystem(systemOf(workload, options))
+  const { resume } = { ...options, ...options.train }
+  const defaults = storedOptions(system, resume) ? resumedOptions(system, resume) : optionsTakenBy(system, workload.systemOptions)
+  return { ...defaults, ...options.systemOptions }
 }
 
 /** Adds the relative error ‖w − b‖ / ‖b‖ to the record. The true coefficients b are known, because the dataset is generated. */

@@ -1,9 +1,8 @@
 /** The SVMs that divide their rows: into blocks, into the splits of MapReduce, or by place. */
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { data, type Dataset, fit as learn, type FitRun, type FitSpec, LinearSVC, SVC, SVR } from '../../../dist/index.js'
+import { data, type Dataset, fit as learn, type FitRun, type FitSpec, LinearSVC, SVC, SVR, runWorkload } from '../../../dist/index.js'
 import { deciderOf, machineFrom } from '../../../dist/systems/svm/parts/kernel-machine.js'
-import { slow } from '../../slow.ts'
 import { plainKe } from '../../without-companion.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { resumedFit } from '../resumed-fit.ts'
@@ -40,14 +39,14 @@ describe('svm-smo', () => {
     expect(three.state).toEqual(one.state)
   })
 
-  it('resumes in the middle of one of many SVMs', slow, async () => {
+  it('resumes in the middle of one of many SVMs', async () => {
     const spec = on('svm-smo', eight, { C: 100 }, 2)
     const whole = await learn(spec)
     expect(whole.summary.steps).toBeGreaterThan(1)
     expect((await resumedFit(spec, 1, folder)).state).toEqual(whole.state)
   })
 
-  it('learns the same if a worker has only equal rows, or none', slow, async () => {
+  it('learns the same if a worker has only equal rows, or none', async () => {
     const n = 41
     const features = Float32Array.from({ length: n }, (_, i) => (i < n / 2 ? 0.001 : Math.sin(i)))
     const rows = data.fromArrays({ features, shape: [n, 1], target: Int32Array.from(features, (_, i) => i % 2) })
@@ -95,7 +94,7 @@ describe('svm-dks', () => {
     expect((await resumedFit({ ...spec, workers: 2 }, 1, folder)).state).toEqual(shared.state)
   })
 
-  it('keeps the rows of a block that lacks a class', slow, async () => {
+  it('keeps the rows of a block that lacks a class', async () => {
     const labels = two.target!.values
     const first = Array.from(labels.keys()).filter((row) => labels[row] === 0)
     const rare = data.take(two, [...first, labels.indexOf(1)])
@@ -103,7 +102,7 @@ describe('svm-dks', () => {
     expect(scoreOf(staged)).toBeCloseTo(scoreOf(whole), 2)
   })
 
-  it.each([1, 2, 3])('resumes after step %i, in either stage', slow, async (steps) => {
+  it.each([1, 2, 3])('resumes after step %i, in either stage', async (steps) => {
     const spec = on('svm-dks', two, { blockRows: 20, C: 100 }, 2)
     const whole = await learn(spec)
     expect(whole.summary.steps).toBeGreaterThan(3)
@@ -121,7 +120,7 @@ describe('svm-mrsmo', () => {
     expect(sum(Array.from(own!, (score, row) => Math.abs(score - exact![row]!))) / own!.length).toBeLessThan(0.5)
   })
 
-  it('equals svm-smo with one split', slow, async () => {
+  it('equals svm-smo with one split', async () => {
     expect((await learn(on('svm-mrsmo', three, { splits: 1 }))).state).toEqual((await learn(on('svm-smo', three, {}, 1))).state)
   })
 
@@ -132,7 +131,7 @@ describe('svm-mrsmo', () => {
     expect(messageBytes(run)).toBe(24 * coefficients + 32 * (splits + 1) * pairs + w * (48 + 12 * splits + 4 * w) + 20 * splits)
   })
 
-  it('learns the same if a mapper is lost', slow, async () => {
+  it('learns the same if a mapper is lost', async () => {
     const spec = on('svm-mrsmo', three)
     const lost = await learn({ ...spec, faults: [{ rank: 1, kind: 'crash', afterOperations: 3 }] })
     expect(lost.state).toEqual((await learn(spec)).state)
@@ -176,10 +175,11 @@ describe('svm-ke', () => {
     expect((await learn({ ...spec, resume: out })).state).toEqual((await learn(spec)).state)
   })
 
-  it('resumes a linear run although a workload sets options of the kernel', async () => {
-    const out = join(folder, 'linear-with-c')
-    await learn({ ...on('svm-ke', two, {}), maxSteps: 1, out })
-    expect((await learn({ ...on('svm-ke', two, { C: 10 }), maxSteps: 2, resume: out })).summary.steps).toBe(2)
+  it('resumes with its stored options, although its workload has others', async () => {
+    const [out, how] = [join(folder, 'own-l2'), { system: 'svm-ke', fabric: 'virtual', rows: 200 } as const]
+    await runWorkload('linear-svm/waveform', { ...how, systemOptions: { l2: 5 }, until: { steps: 1 }, out })
+    const { config, summary } = await runWorkload('linear-svm/waveform', { ...how, until: { steps: 2 }, resume: out })
+    expect([config.systemOptions.l2, summary.steps]).toEqual([5, 2])
   })
 
   it('separates spirals with a kernel, with any workers, and after resuming', async () => {
@@ -192,7 +192,7 @@ describe('svm-ke', () => {
     await expect(new LinearSVC().fit(spirals, { ...how, systemOptions: { kernel: 'rbf' } })).rejects.toThrow('learns kernel-machine')
   })
 
-  it('resumes with the multipliers of its mappers', slow, async () => {
+  it('resumes with the multipliers of its mappers', async () => {
     const spec = { ...on('svm-ke', three), maxSteps: 12 }
     expect((await resumedFit(spec, 5, folder)).state).toEqual((await learn(spec)).state)
   })
@@ -208,7 +208,7 @@ describe('svm-spatial', () => {
     expect(ofLocal).toBeLessThan(0.6 * ofGlobal!)
   })
 
-  it('predicts without jumps between cells, and outside the grid', slow, async () => {
+  it('predicts without jumps between cells, and outside the grid', async () => {
     const bands = Array.from(coast.features.values.subarray(2, 6))
     const line = Array.from({ length: 3000 }, (_, i) => [i / 1000 - 1, 0.4, ...bands])
     const depths = Array.from((await fitted(5)).predict(line))
@@ -221,17 +221,17 @@ describe('svm-spatial', () => {
     expect(messageBytes(run)).toBe(sent.length * (29 + 16 * 6) + 8 * 5 * sum(sent))
   })
 
-  it('uses more workers than a line has cells', slow, async () => {
+  it('uses more workers than a line has cells', async () => {
     const many = await learn({ ...local({ grid: 3 }), workers: 7 })
     expect(many.state).toEqual((await learn(local({ grid: 3 }))).state)
     expect(new Set(many.traffic.links.filter(({ phase }) => phase === 'post').map(({ from }) => from)).size).toBe(6)
   })
 
-  it('resumes after a line of the grid', slow, async () => {
+  it('resumes after a line of the grid', async () => {
     expect((await resumedFit(local(), 2, folder)).state).toEqual((await learn(local())).state)
   })
 
-  it('rejects classes, and coordinates that do not exist', slow, async () => {
+  it('rejects classes, and coordinates that do not exist', async () => {
     await expect(learn(on('svm-spatial', two))).rejects.toThrow(/svm-spatial: the target cannot be learned — expected values, got classes/)
     await expect(learn(local({ yColumn: 6 }))).rejects.toThrow(/expected two different columns from 0 to 5, got 0 and 6/)
   })
