@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { loadModel, nn, TrainedModel } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { hasFfmpeg, writeClips, writePhotos, writeRecordings } from '../media/made-up.ts'
-import { slow } from '../slow.ts'
+import { slow, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 import { serve } from './start-server.ts'
@@ -36,36 +36,40 @@ describe('collections', slow, () => {
     if (hasFfmpeg()) writeClips(at('clips'), 3)
   })
 
-  it.each(tasks)('$data resumes to the same model, and answers alike', async ({ task, data, flags, file = recording, score }) => {
-    const [whole, parts] = [at(`${task}-whole`), at(`${task}-parts`)]
-    const start = [
-      'run',
-      '--data',
-      at(data),
-      ...flags,
-      '--schedule',
-      'constant',
-      '--workers',
-      '2',
-      '--fabric',
-      hasMpi() ? 'mpi' : 'threads',
-    ]
-    await result(...start, '--steps', '4', '--out', whole)
-    await result(...start, '--steps', '2', '--out', parts)
-    await result('run', '--resume', parts, '--steps', '4')
-    await using model = loadModel(parts)
-    expect(model.values).toEqual(loadModel(whole).values)
-    expect(await result('evaluate', parts, at(data), '--out', at(`${task}-scores`))).toMatchObject({ task, [score]: expect.any(Number) })
+  it.each(tasks)(
+    '$data resumes to the same model, and answers alike',
+    slowSample(0),
+    async ({ task, data, flags, file = recording, score }) => {
+      const [whole, parts] = [at(`${task}-whole`), at(`${task}-parts`)]
+      const start = [
+        'run',
+        '--data',
+        at(data),
+        ...flags,
+        '--schedule',
+        'constant',
+        '--workers',
+        '2',
+        '--fabric',
+        hasMpi() ? 'mpi' : 'threads',
+      ]
+      await result(...start, '--steps', '4', '--out', whole)
+      await result(...start, '--steps', '2', '--out', parts)
+      await result('run', '--resume', parts, '--steps', '4')
+      await using model = loadModel(parts)
+      expect(model.values).toEqual(loadModel(whole).values)
+      expect(await result('evaluate', parts, at(data), '--out', at(`${task}-scores`))).toMatchObject({ task, [score]: expect.any(Number) })
 
-    const [{ kept: _, ...expected }] = (await result('predict', parts, at(file))).predictions
-    const { child, post } = await serve(parts)
-    onTestFinished(() => void child.kill())
-    expect((await post(readFileSync(at(file)))).predictions).toEqual([expected])
-    const [own] = await model.predictRows(at(file))
-    expect(own!.boxes ?? own!.mask ?? own!.prediction).toEqual(
-      expected.boxes ?? expected.mask ?? expected.text ?? expected.classes[0].class,
-    )
-  })
+      const [{ kept: _, ...expected }] = (await result('predict', parts, at(file))).predictions
+      const { child, post } = await serve(parts)
+      onTestFinished(() => void child.kill())
+      expect((await post(readFileSync(at(file)))).predictions).toEqual([expected])
+      const [own] = await model.predictRows(at(file))
+      expect(own!.boxes ?? own!.mask ?? own!.prediction).toEqual(
+        expected.boxes ?? expected.mask ?? expected.text ?? expected.classes[0].class,
+      )
+    },
+  )
 
   it("learns transcripts with the user's ONNX file", async () => {
     // The transcripts have the letters a to d.

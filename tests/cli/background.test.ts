@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { slow } from '../slow.ts'
+import { release, slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 import { runCommand, startCommand } from './start-command.ts'
@@ -42,7 +42,7 @@ it('reports an error of the start, and can then use the folder', slow, async () 
   expect(await tutti('runs', '--stop', out)).toMatchObject({ exitCode: 0, stdout: 'nothing to stop: the run has finished\n' })
 })
 
-it('detaches a search without --out, which outlives its follower and saves when it is stopped', slow, async () => {
+it('detaches a search without --out, which outlives its follower and saves when it is stopped', release, async () => {
   // A search of decision trees would end after one model.
   const search = ['--estimator', 'mlp', '--minutes', '30', '--workers', '1']
   const { dir, status } = JSON.parse((await runCommand(['fit', table, '--target', 'stays', ...search, '--detach', '--json'], home)).stdout)

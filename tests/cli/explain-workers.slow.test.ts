@@ -2,7 +2,6 @@ import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { slowExcept } from '../slow.ts'
 import { tutti } from './run-command.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'tutti-by-worker-'))
@@ -40,7 +39,7 @@ const explained = async (run: string, ...flags: string[]) => JSON.parse((await e
 it.each([
   ['south', '--system fl-fedavg --set clients=4 --set share=1 --steps 4'],
   ['east', '--system bsp --workers 4 --steps 30'],
-])('finds the wrong labels of %s after %s', slowExcept(0), async (wrong, flags) => {
+])('finds the wrong labels of %s after %s', async (wrong, flags) => {
   const file = sites(wrong)
   const run = await trained(`${flags} --model mlp:8 --learning-rate 0.02 --partition by-group:site`, '--data', file)
   const picture = join(dir, `${wrong}.svg`)
@@ -66,7 +65,6 @@ it('credits the workers of a run without a partition with the rows of their batc
 
 it.each(['logistic-regression', 'hist-gradient-boosting --set maxIter=5 --weight w'])(
   'finds the wrong labels after a fit of %s',
-  slowExcept(0),
   async (estimator) => {
     const [file, out] = [join(dir, 'sorted.csv'), join(dir, `run-${runs++}`)]
     const lines = Array.from({ length: 600 }, (_, i) =>

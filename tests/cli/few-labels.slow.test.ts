@@ -3,7 +3,6 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import sharp from 'sharp'
 import { describe, expect, it } from 'vitest'
-import { slow, slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -35,7 +34,7 @@ describe('tutti label', () => {
     expect(readFileSync(out, 'utf8')).toMatch(/^line,guess,certainty,id,size,note,kind\n11,(small|large),0\.5\d+,007,50,plain,\n/)
   })
 
-  it('names rows without a guess if no row has a label', slow, async () => {
+  it('names rows without a guess if no row has a label', async () => {
     const { stdout } = await tutti(
       'label',
       '--data',
@@ -61,19 +60,19 @@ describe('tutti fit', () => {
     ['label-spreading'],
     ['label-propagation', '--split', 'last:20%'],
     ['self-training', '--set', 'estimator=random-forest', '--set', 'estimator__n-estimators=5'],
-  ])('learns from all rows and scores labelled ones: %s', slowExcept(0), async (id, ...more) => {
+  ])('learns from all rows and scores labelled ones: %s', async (id, ...more) => {
     const out = join(folder, id)
     const found = await json('fit', '--estimator', id, ...partly, ...more, '--out', out)
     expect(found).toMatchObject({ testRows: 8, accuracy: 1, modelRows: 200 })
     expect((await tutti('predict', out, partly[1]!)).stdout).toMatch(/small.*\n.*large/)
   })
 
-  it('leaves out the unlabelled rows for other estimators', slow, async () => {
+  it('leaves out the unlabelled rows for other estimators', async () => {
     expect(await json('fit', '--estimator', 'gaussian-nb', ...partly, '--out', join(folder, 'nb'))).toMatchObject({ modelRows: 40 })
   })
 })
 
-it('tutti run trains ssl-fixmatch on a folder with unlabelled images', slow, async () => {
+it('tutti run trains ssl-fixmatch on a folder with unlabelled images', async () => {
   const [images, out] = [join(folder, 'images'), join(folder, 'fixmatch')]
   for (const [name, count] of Object.entries({ red: 5, blue: 5, unlabelled: 20 })) {
     mkdirSync(join(images, name), { recursive: true })

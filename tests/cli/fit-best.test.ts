@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
+import { release, slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 import { startCommand } from './start-command.ts'
 
@@ -54,7 +54,7 @@ describe('tutti fit without one estimator', () => {
     expect(stderr).toMatch(/only identifies the rows: id \(--/)
   })
 
-  it('shows the best score so far, and resumes after Ctrl-C', long, async () => {
+  it('shows the best score so far, and resumes after Ctrl-C', { ...long, ...release }, async () => {
     const out = folder()
     const command = startCommand([
       ...fit,
@@ -76,7 +76,7 @@ describe('tutti fit without one estimator', () => {
     expect(JSON.parse(resumed.stdout).accuracy).toBeGreaterThan(0.7)
   })
 
-  it('resumes one estimator that was killed after it was saved', long, async () => {
+  it('resumes one estimator that was killed after it was saved', { ...long, ...release }, async () => {
     const out = folder()
     // So many trees keep the command busy with scoring and refitting until the signal arrives.
     const command = startCommand([...fit, '--estimator', 'random-forest', '--set', 'nEstimators=1500', '--out', out])

@@ -2,7 +2,6 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-clusters-'))
@@ -14,7 +13,7 @@ it.each([
   ['dbscan', [], /^cluster 0 {2}60 rows\ncluster 1 {2}40 rows\nnoise {2}1 rows?$/m, [60, 40, 1]],
   ['gaussian-mixture', ['--set', 'n-components=2'], /^cluster \d {2}61 rows\ncluster \d {2}40 rows\n\nBIC -?\d/m, [61, 40]],
   ['agglomerative', [], /^cluster \d {2}61 rows\ncluster \d {2}40 rows$/m, [61, 40]],
-])('tutti fit prints the clusters of %s, and tutti predict finds them again', slow, async (id, options, printed, sizes) => {
+])('tutti fit prints the clusters of %s, and tutti predict finds them again', async (id, options, printed, sizes) => {
   const out = join(folder, id)
   expect((await tutti('fit', '--estimator', id, ...options, '--data', file, '--out', out)).stdout).toMatch(printed)
   const predicted = (await tutti('predict', out, file)).stdout.split('\n').filter((line) => /^-?\d/.test(line))

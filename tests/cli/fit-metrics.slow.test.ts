@@ -2,12 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'tutti-metrics-'))
 const out = join(dir, 'run')
-const long = { ...slow, timeout: 240_000 }
+const long = { timeout: 240_000 }
 afterAll(() => rmSync(dir, { recursive: true }))
 
 /** Writes a table, and returns the arguments that fit it. */
@@ -37,7 +36,7 @@ it.each([
   [['--metric', 'f1', '--positive', '5'], 'expected two classes, got 5'],
   [['--positive', '5'], 'expected --metric f1'],
   [['--data', 'other.csv'], 'two tables'],
-])('rejects %s for ratings', slow, async (flags, advice) => {
+])('rejects %s for ratings', async (flags, advice) => {
   const { exitCode, stderr } = await tutti(...fitOf(100, (row) => 1 + (row % 5)), ...flags)
   expect([exitCode, stderr.trim().split('\n').at(-1)]).toEqual([2, expect.stringContaining(advice)])
 })

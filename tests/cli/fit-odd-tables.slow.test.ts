@@ -2,7 +2,6 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 
 const folder = (): string => mkdtempSync(join(tmpdir(), 'tutti-odd-'))
@@ -22,7 +21,7 @@ async function search(table: string, id: string) {
   }
 }
 
-describe('the search of tutti fit', { ...slow, timeout: 240_000 }, () => {
+describe('the search of tutti fit', { timeout: 240_000 }, () => {
   it('gives a folder whose model reports new categories, but not new texts', async () => {
     const text = (row: number): string => `ticket ${row} says the line is ${row % 2 ? 'slow' : 'fine'}`
     const table = tableFile('plan,notes,y', (row) => `${'abc'[row % 3]},${text(row)},${row % 2 ? 'yes' : 'no'}`)

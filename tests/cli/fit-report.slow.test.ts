@@ -11,12 +11,12 @@ import { scoreRows } from '../../src/estimators/trust/score-splits.ts'
 import { predictSample } from '../../dist/estimators/trust/predicted-sample.js'
 import { type FitReport, reportPage } from '../../src/estimators/trust/report/page.ts'
 import { launchBrowser, skipsBrowser } from '../browser.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { tutti } from './run-command.ts'
 
 const markup = '<img src=x onerror=alert(1)>'
 
-describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
+describe.skipIf(skipsBrowser)('the report of a fit in a browser', () => {
   let browser: Browser
   let folder = ''
 
@@ -88,13 +88,13 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', slow, () => {
     ])
   })
 
-  it('stays small and readable with many classes and rows', async () => {
+  it('stays small and readable with many classes and rows', release, async () => {
     const path = await fitted('gaussian-nb', 60_000, (row) => `class ${row % 60}`)
     expect((await inspect(path)).text).toContain('Only the 26 of 60 classes with the most errors are shown.')
     expect(statSync(path).size).toBeLessThan(300_000)
   })
 
-  it('shows the charts of values', async () => {
+  it('shows the charts of values', release, async () => {
     const path = await fitted('ridge', 20_000, (row) => 1000 * (row % 60) + row / 7)
     expect((await inspect(path)).charts).toEqual(['Feature importances', 'Predicted against true values', 'Residuals', ofTime])
     expect(statSync(path).size).toBeLessThan(300_000)

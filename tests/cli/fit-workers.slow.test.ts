@@ -18,7 +18,7 @@ import {
 import { availableCores } from '../../src/base/memory/machine.ts'
 import { word } from '../../src/base/rng.ts'
 import { withWarnings } from '../estimators/with-warnings.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { tutti } from './run-command.ts'
 import { runCommand } from './start-command.ts'
 
@@ -67,14 +67,14 @@ it('calibrates short fits at the same time, unless their result depends on the w
   expect(network.estimators_.map(({ run_ }) => run_.config.workers)).toEqual([2, 2])
 })
 
-it('says when a method cannot use a second worker', slow, async () => {
+it('says when a method cannot use a second worker', async () => {
   const file = table(60, 3)
   expect((await fitFile(file, 'agglomerative', '--workers', '2')).stderr).toContain('ward linkage uses only one worker')
   expect((await fitFile(file, 'agglomerative')).stderr).not.toContain('only one worker')
   expect((await fitFile(file, 'linear-svm', '--system', 'lin-dual', '--workers', '2')).stderr).toContain('only one worker for two classes')
 })
 
-it('passes the number of a search on to the final fit, unless its workers would mostly wait', slow, async () => {
+it('passes the number of a search on to the final fit, unless its workers would mostly wait', async () => {
   const rows = await data.readCsv(table(60, 3))
   const bayes = new GridSearchCV({ estimator: new GaussianNB(), paramGrid: { varSmoothing: [1e-9] }, cv: 2 })
   const network = new GridSearchCV({ estimator: new MLPClassifier(), paramGrid: { maxIter: [1] }, cv: 2 })
@@ -89,7 +89,7 @@ it('resumes the Hoeffding tree of one worker if two are set', async () => {
   expect(resumed.predictProba(rows)).toEqual(first.predictProba(rows))
 })
 
-it('uses several cores for the same model, but one with --reproducible', slow, async () => {
+it('uses several cores for the same model, but one with --reproducible', release, async () => {
   const file = table(12_000, 4)
   const [auto, fixed] = [await fitFile(file, 'random-forest'), await fitFile(file, 'random-forest', '--reproducible')]
   expect(readRun(auto.out).config.workers > 1).toBe(availableCores() > 1)
@@ -97,7 +97,7 @@ it('uses several cores for the same model, but one with --reproducible', slow, a
   expect(auto.learned).toEqual(fixed.learned)
 })
 
-it('boosts on fewer workers if their number does not fit into memory', slow, async () => {
+it('boosts on fewer workers if their number does not fit into memory', release, async () => {
   const out = join(folder, 'fewer')
   const flags = '--estimator gradient-boosting --workers 32 --memory 250MB --set n-estimators=1'.split(' ')
   const { exitCode, stderr } = await runCommand(['fit', table(60, 400), ...flags, '--out', out, '--json'])
@@ -106,12 +106,12 @@ it('boosts on fewer workers if their number does not fit into memory', slow, asy
   expect(stderr).toContain('32 workers do not fit into memory')
 })
 
-it('saves the same network if both fits may run at once', slow, async () => {
+it('saves the same network if both fits may run at once', release, async () => {
   const args = [table(3000, 4), 'mlp', '--set', 'tol=0'] as const
   expect((await fitFile(...args)).learned).toEqual((await fitFile(...args, '--workers', '1')).learned)
 })
 
-it('ranks the likeliest columns of a wide table', slow, async () => {
+it('ranks the likeliest columns of a wide table', release, async () => {
   const { stderr, learned } = await fitFile(table(2000, 200), 'k-neighbors')
   expect(stderr).toMatch(/only the \d+ likeliest of 200 columns/)
   expect(learned.importances[0]!.column).toBe('x199')

@@ -6,7 +6,6 @@ import { autofit, data, type ForecastOptions, type ForecastRow, load } from '../
 import { u } from '../../src/base/rng.ts'
 import { upTo } from '../../src/base/up-to.ts'
 import { fc } from '../property.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -36,7 +35,7 @@ function expectNear(rows: readonly ForecastRow[], days: readonly number[], value
   expect(rows.filter(({ forecast }, step) => !(Math.abs(forecast - valueOn(days[step]!)) < 10))).toEqual([])
 }
 
-describe('a forecast', slow, () => {
+describe('a forecast', () => {
   it('gives generated shops their usual week, despite closed days, gaps, a spike and a new weekday', async () => {
     const shop = fc.record({ closed: fc.subarray(upTo(7), { maxLength: 3 }), spike: fc.nat(100), opens: fc.boolean(), seed: fc.nat(999) })
     const property = fc.property(fc.tuple(shop, shop), async (shops) => {
@@ -104,7 +103,7 @@ describe('a forecast', slow, () => {
   })
 })
 
-describe('known columns', slow, () => {
+describe('known columns', () => {
   const regions = ['NA', '1.1', '1.10']
   const planOn = (day: number) => ({ price: u(2, 0, day, 0) < 0.3 ? 4 : 5, offer: day % 10 === 2 ? 'tv' : '' })
   const effect = (day: number): number => 30 * (5 - planOn(day).price) + (planOn(day).offer ? 50 : 0)

@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { autofit, data, type ForecastOptions, type ForecastResult, load } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -31,7 +30,7 @@ async function printed(...args: string[]): Promise<string> {
   return stdout
 }
 
-describe('the commands', slow, () => {
+describe('the commands', () => {
   let result: ForecastResult
   beforeAll(async () => {
     result = JSON.parse(await printed(...fit, '--estimator', 'hist-gradient-boosting', '--out', at('run'), '--json'))
@@ -94,7 +93,7 @@ describe('the commands', slow, () => {
   })
 })
 
-describe('autofit', slow, () => {
+describe('autofit', () => {
   function fitTo(values: readonly number[], timeOf: (at: number) => string | number = dayOf, more: Partial<ForecastOptions> = {}) {
     const rows = values.map((y, row) => ({ t: timeOf(row), y }))
     return autofit(data.fromRecords(rows, { target: 'y' }), { time: 't', horizon: 3, trials: 1, ...more })

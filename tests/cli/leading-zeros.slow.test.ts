@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -19,14 +18,14 @@ async function notes(...args: string[]): Promise<string> {
   return stdout + stderr
 }
 
-it('predict keeps long codes and dates of digits in a typed file', slow, async () => {
+it('predict keeps long codes and dates of digits in a typed file', async () => {
   const rows = Array.from({ length: 60 }, (_, i) => ({ store_id: 100000001 + (i % 2), date: 20240101 + (i % 29), y: 'ab'[i % 2] }))
   writeFileSync(at('long.json'), JSON.stringify(rows))
   await notes('fit', at('long.json'), '--estimator', 'logistic-regression', '--out', at('long'))
   expect((await notes('predict', at('long'), at('long.json'))).match(/^[ab](?=,)/gm)).toEqual(rows.map(({ y }) => y))
 })
 
-describe('postcodes', slow, () => {
+describe('postcodes', () => {
   it('stay numbers for a network with a fixed number of inputs', async () => {
     const library = new URL('../../dist/index.js', import.meta.url).href
     writeFileSync(at('model.mjs'), `import { nn } from '${library}'\nexport default nn.mlp([2, 1])`)

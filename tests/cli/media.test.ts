@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { data, load, loadModel, nn, runWorkload } from '../../dist/index.js'
 import { hasFfmpeg, tones, wav, write, writeClips, writePhotos, writeRecordings } from '../media/made-up.ts'
 import { skipsWithout } from '../skips-without.ts'
-import { slow } from '../slow.ts'
+import { release, slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 import { serve } from './start-server.ts'
@@ -118,14 +118,14 @@ describe('spoken words', () => {
       expect((await command('predict @of-words @list.mp3')).stderr).toMatch(/cannot be decoded.*whitelist/)
     })
 
-    it('learns the direction of motion in clips', { timeout: 180_000 }, async () => {
+    it('learns the direction of motion in clips', { ...release, timeout: 180_000 }, async () => {
       writeClips(at('clips'), 12)
       expect((await result('run --data @clips --image-size 32 --steps 200 --out @of-clips')).score.value).toBeGreaterThanOrEqual(0.8)
     })
   })
 })
 
-it('writes transcripts in a script, also of a recording that is longer than all before', { ...slow, timeout: 120_000 }, async () => {
+it('writes transcripts in a script, also of a recording that is longer than all before', { ...release, timeout: 120_000 }, async () => {
   const files = await data.readCollection(writeRecordings(at('sentences'), 100, { mostWords: 3 }), { task: 'text', group: 'speaker' })
   const { model, summary } = await runWorkload(files, { split: 'by:speaker', until: { steps: 400 }, workers: 2 })
   expect(summary.score).toMatchObject({ name: 'wordErrorRate', value: 0, rows: 20 })
@@ -154,7 +154,7 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
     expect((await command('predict @of-boxes @photos/images -o @photos/masks/')).stderr).toContain('has other files')
   })
 
-  it('get masks with the values of training', async () => {
+  it('get masks with the values of training', release, async () => {
     expect((await result('run --data @photos/masks.csv --steps 120 --out @of-masks')).score.value).toBeGreaterThan(0.85)
     await result('predict @of-masks @photos/images/0.jpg -o @masks/')
     const [found, truth] = await Promise.all(
@@ -163,7 +163,7 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
     expect(found!.filter((value, place) => value === truth![place]).length / truth!.length).toBeGreaterThan(0.96)
   })
 
-  it('stay on the disk if they are large, with only a few in memory', async () => {
+  it('stay on the disk if they are large, with only a few in memory', release, async () => {
     const withUnlabelled = Uint8Array.from({ length: 96 * 64 }, (_, place) => [0, 1, 255][place >> 11]!)
     await sharp(withUnlabelled, { raw: { width: 96, height: 64, channels: 1 } }).toFile(at('part.png'))
     const rows = Array.from({ length: 30 }, (_, row) => `photos/images/${row}.jpg,part.png\n`)

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { loadModel } from '../../dist/index.js'
-import { slow } from '../slow.ts'
+import { slow, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -21,6 +21,7 @@ async function json(...args: string[]) {
 describe('arrays that match the inputs by name', slow, () => {
   it.each(['shop', 'autoencoder', 'tagger', 'pixels', 'classes', 'labels', 'bytes'])(
     '%s is scored, trained, resumed and exported',
+    slowSample(0),
     async (name) => {
       const [model, rows, out] = [golden(`${name}.onnx`), golden(`${name}.npz`), join(home, name)]
       expect((await json('evaluate', model, rows)).loss).toBeCloseTo(pytorch[name]!.first, 5)

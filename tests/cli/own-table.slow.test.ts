@@ -3,7 +3,6 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 import { runCommand } from './start-command.ts'
 
@@ -46,7 +45,7 @@ describe('a user’s table', () => {
     expect((await tutti(...fit)).stdout).toMatch(/^column 2 +\d/m)
   })
 
-  it('run partitions the rows by a text column', slow, async () => {
+  it('run partitions the rows by a text column', async () => {
     const file = join(home, 'regions.csv')
     const rows = Array.from({ length: 300 }, (_, i) => `${i % 7},${['north', 'south', 'west'][i % 3]},${i % 2 ? 'yes' : 'no'}\n`)
     await writeFile(file, `age,region,ill\n${rows.join('')}`)
@@ -85,7 +84,7 @@ describe('a user’s table', () => {
   it('a run whose settings name no model resumes as mlp:64,32', async () => {
     const out = join(home, 'unnamed-model')
     await tutti('run', '--data', people, '--model', 'mlp:64,32', '--steps', '5', '--out', out)
-    const { model: _, ...settings } = JSON.parse(await readFile(join(out, 'command.json'), 'utf8')) as { model: string }
+    const { model: _, version: __, ...settings } = JSON.parse(await readFile(join(out, 'command.json'), 'utf8')) as { model: string }
     await writeFile(join(out, 'command.json'), JSON.stringify(settings))
     const run = await tutti('run', '--resume', out, '--steps', '10', '--json')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-64-32/people', steps: 10 })

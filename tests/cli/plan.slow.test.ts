@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { withWarnings } from '../estimators/with-warnings.ts'
 import { tutti } from './run-command.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 
 let home: string
 
@@ -31,13 +31,13 @@ it('prints the best systems and a command that runs', async () => {
   expect(ran.exitCode).toBe(0)
 })
 
-it('shows small speeds and the advised approximate systems for a slow link', slow, async () => {
+it('shows small speeds and the advised approximate systems for a slow link', release, async () => {
   const { stdout } = await tutti('plan', ...small, '--network', 'wan')
   expect(stdout).not.toContain(' 0.00×')
   for (const system of ['local', 'pwr', 'tern', 'asp']) expect(stdout).toMatch(new RegExp(`^${system} `, 'm'))
 })
 
-it("plans for the user's table and model, and repeats the flags that read it", async () => {
+it("plans for the user's table and model, and repeats the flags that read it", release, async () => {
   const file = join(home, 'my table.csv')
   await writeFile(
     file,
@@ -53,7 +53,7 @@ it("plans for the user's table and model, and repeats the flags that read it", a
   expect(ran.exitCode).toBe(0)
 })
 
-it('prints one JSON document, whose command includes the network', slow, async () => {
+it('prints one JSON document, whose command includes the network', async () => {
   const { result, warnings } = await withWarnings(() => tutti('plan', ...small, '--network', 'wan', '--json'))
   expect([result.stderr, warnings]).toEqual(['', []])
   const { workload, workers, command, ways, leftOut } = JSON.parse(result.stdout)
@@ -62,7 +62,7 @@ it('prints one JSON document, whose command includes the network', slow, async (
   expect(leftOut.map(({ system }: { system: string }) => system)).toContain('fl-fedavg')
 })
 
-it('--planner distributes the layers, and names the system that runs this plan', slow, async () => {
+it('--planner distributes the layers, and names the system that runs this plan', async () => {
   const asked = ['plan', ...small, '--planner', 'hypar', '--global-batch-size', '16']
   const { stdout } = await tutti(...asked)
   expect(stdout).toMatch(/^mlp\/waveform by hypar: .* a step from all/)
@@ -95,7 +95,7 @@ it.each([
   expect(stderr.trim().split('\n')).toHaveLength(1)
 })
 
-it('auto prints the chosen system, and the record names it', slow, async () => {
+it('auto prints the chosen system, and the record names it', async () => {
   const out = join(home, 'run')
   const { exitCode, stderr } = await tutti('run', ...small, '--system', 'auto', '--steps', '5', '--out', out)
   expect(exitCode).toBe(0)
@@ -103,7 +103,7 @@ it('auto prints the chosen system, and the record names it', slow, async () => {
   for (const file of ['config.json', 'command.json']) expect(JSON.parse(await readFile(join(out, file), 'utf8'))).toMatchObject({ system })
 })
 
-it('auto keeps the system of a resumed run', slow, async () => {
+it('auto keeps the system of a resumed run', async () => {
   const out = join(home, 'run')
   await tutti('run', ...small, '--system', 'mpl', '--steps', '2', '--out', out)
   const { exitCode, stderr } = await tutti('run', '--resume', out, '--system', 'auto', '--steps', '4')

@@ -8,7 +8,7 @@ import { runCli } from '../../dist/cli/program.js'
 import { data, LogisticRegression, Pipeline, predictFile, Ridge } from '../../dist/index.js'
 import { descendantsOf, isWorker, kill } from '../failures/processes.ts'
 import { useOwnProcesses } from '../own-processes.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
 import { tutti } from './run-command.ts'
 
@@ -58,7 +58,7 @@ async function predict(...args: string[]) {
   return { exitCode, stdout, stderr: withoutProgress(stderr) }
 }
 
-it.each(['parts', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet'])('gives the same rows and notes for %s', slowExcept(3), async (input) => {
+it.each(['parts', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet'])('gives the same rows and notes for %s', releaseExcept(3), async (input) => {
   const results = async (...flags: string[]) => ({
     printed: await predict(input, '--keep', 'id', '--keep', 'note', ...flags),
     exitCode: (await predict(input, '--keep-all', '-o', 'out.parquet', ...flags)).exitCode,
@@ -71,7 +71,7 @@ it.each(['parts', 'rows.csv.gz', 'rows.jsonl', 'rows.parquet'])('gives the same 
   expect(await results('--workers', '2')).toEqual(whole)
 })
 
-it.each(['csv', 'jsonl', 'parquet'])('copies the columns in the names of the folders of %s parts', slowExcept(2), async (format) => {
+it.each(['csv', 'jsonl', 'parquet'])('copies the columns in the names of the folders of %s parts', releaseExcept(2), async (format) => {
   const table = `seed=1/${format}`
   const files = ['year=2024/shop=007', 'year=2024/shop=12', 'year=2024/shop=__HIVE_DEFAULT_PARTITION__'].map((name) => {
     const file = `${table}/${name}/rows.${format}`
@@ -155,7 +155,7 @@ it.each([
   [model, 'rows.csv', '--target', 'late', '--weight', 'x'],
   [model, 'rows.csv.gz', '--target', 'late'],
   ['x.safetensors', 'rows.parquet', '--target', 'x'],
-])('evaluates %s on %s with the same scores, samples and warnings', slowExcept(2), async (...args) => {
+])('evaluates %s on %s with the same scores, samples and warnings', releaseExcept(2), async (...args) => {
   const rounded = (key: string, value: unknown) => (key === 'stages' ? 0 : typeof value === 'number' ? value.toPrecision(9) : value)
   const evaluate = async (...flags: string[]) =>
     JSON.parse((await tutti('evaluate', ...args, '--json', '--out', 'report.html', ...flags)).stdout, rounded)
@@ -166,7 +166,7 @@ it.each([
   expect(await evaluate('--workers', '2', '--fabric', args[1] === 'rows.csv' ? 'mpi' : 'threads')).toEqual(whole)
 })
 
-it('loses and repeats no row if an MPI process is killed', slow, async () => {
+it('loses and repeats no row if an MPI process is killed', async () => {
   using _ = useOwnProcesses()
   const args = ['predict', model, ...new Array<string>(4).fill('rows.csv'), '--keep', 'id']
   const whole = await tutti(...args)
@@ -182,7 +182,7 @@ it('loses and repeats no row if an MPI process is killed', slow, async () => {
   expect(printed).toBe(whole.stdout)
 })
 
-it('writes the same parts if an MPI process is killed', slow, async () => {
+it('writes the same parts if an MPI process is killed', release, async () => {
   using _ = useOwnProcesses()
   useSplits()
   const args = [...new Array<string>(12).fill('rows.csv'), '--keep', 'id', '--workers', '2']

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { hasMpi } from '../contracts/built.ts'
 import { tutti } from './run-command.ts'
 import { runCommand, startCommand } from './start-command.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept } from '../slow.ts'
 
 let home: string
 
@@ -84,7 +84,7 @@ describe('tutti run', () => {
 
   it.each(hasMpi() ? ['threads', 'mpi'] : ['threads'])(
     'can be stopped before the first step on %s, and unlocks the folder',
-    slowExcept(0),
+    releaseExcept(0),
     async (fabric) => {
       const args = ['run', ...small, '--fabric', fabric, '--workers', '2', '--out', join(home, 'run')]
       // The fault holds the run before its first step, however late the signal comes.
@@ -97,7 +97,7 @@ describe('tutti run', () => {
     },
   )
 
-  it('reuses the folder of a run that was killed before its first step', slow, async () => {
+  it('reuses the folder of a run that was killed before its first step', async () => {
     const out = join(home, 'run')
     const command = startCommand(['run', ...endless, '--workers', '2', '--fault', 'hang:1@0', '--out', out])
     await command.says('2 workers')
@@ -108,7 +108,7 @@ describe('tutti run', () => {
     expect(exitCode, stderr).toBe(0)
   })
 
-  it('removes the files of a killed run once the next run in its folder has learned something', slow, async () => {
+  it('removes the files of a killed run once the next run in its folder has learned something', async () => {
     const out = join(home, 'run')
     expect((await tutti('run', ...small, '--keep-best', '--out', out)).exitCode).toBe(0)
     const command = startCommand(['run', ...endless, '--checkpoint-every-seconds', '0', '--out', out, '--force'])
@@ -125,7 +125,7 @@ describe('tutti run', () => {
     expect(existsSync(join(out, 'model.onnx'))).toBe(true)
   })
 
-  it('stops at once on a second Ctrl-C', slow, async () => {
+  it('stops at once on a second Ctrl-C', async () => {
     const command = startCommand(['run', ...endless, '--out', join(home, 'run')])
     await command.says('accuracy')
     command.child.kill('SIGINT')
@@ -138,7 +138,7 @@ describe('tutti run', () => {
     ['crash:1@60', /^tutti: .*rank 1 .*; resume with: tutti run --resume /],
     ['throw:1@60', /^tutti: .*rank 1.*; resume with: tutti run --resume /],
     ['hang:1@60', /^tutti: .*rank 1 .*; resume with: tutti run --resume /],
-  ])('ends with one line that names the rank after %s, and can be resumed', slowExcept(0), async (fault, line) => {
+  ])('ends with one line that names the rank after %s, and can be resumed', releaseExcept(0), async (fault, line) => {
     const out = join(home, 'run')
     const failed = await runCommand(['run', ...endless, '--workers', '2', '--timeout-ms', '3000', '--fault', fault, '--out', out])
     expect(failed.exitCode).toBe(1)
@@ -176,7 +176,7 @@ describe('tutti run', () => {
     expectOneLine(stderr, 'cannot write to')
   })
 
-  it('evaluates a short run once, and overwrites its record only with --force', slow, async () => {
+  it('evaluates a short run once, and overwrites its record only with --force', async () => {
     const args = ['run', '--workload', 'mlp/waveform', '--rows', '600', '--steps', '3', '--out', join(home, 'run')]
     const first = await tutti(...args)
     expect(first.stderr.match(/: accuracy /g)).toHaveLength(1)
@@ -187,7 +187,7 @@ describe('tutti run', () => {
     expect((await tutti('run', '--resume', join(home, 'run'), '--epochs', '1')).exitCode).toBe(0)
   })
 
-  it('does not resume with a changed table, unless the record is too old to detect the change', slow, async () => {
+  it('does not resume with a changed table, unless the record is too old to detect the change', async () => {
     const [table, out] = [join(home, 'table.csv'), join(home, 'run')]
     const rows = Array.from({ length: 300 }, (_, i) => `${(i * 37) % 101},${(i * 53) % 97},${(i * 37) % 101 > 50 ? 'high' : 'low'}`)
     const write = (lines: readonly string[]) => writeFile(table, ['a,b,y', ...lines].join('\n'))
@@ -226,7 +226,7 @@ describe('tutti run', () => {
     expect(existsSync(join(home, 'run'))).toBe(false)
   })
 
-  it('reads options from a file, and flags override them', slow, async () => {
+  it('reads options from a file, and flags override them', async () => {
     const config = join(home, 'run.json')
     await writeFile(config, JSON.stringify({ workload: 'mlp/waveform', rows: '600', workers: 2, steps: 7, set: { allReduce: 'ring' } }))
     const { stdout, exitCode } = await tutti('run', '--config', config, '--steps', '3', '--out', join(home, 'run'), '--json')
@@ -237,7 +237,7 @@ describe('tutti run', () => {
     expectOneLine(wrong.stderr, "unknown option 'workloads' — did you mean workload?")
   })
 
-  it("runs a system from a user's file", slow, async () => {
+  it("runs a system from a user's file", async () => {
     const file = join(home, 'my-system.ts')
     await writeFile(file, userSystem)
     const { stdout, stderr, exitCode } = await runCommand([
@@ -258,7 +258,7 @@ describe('tutti run', () => {
     expect(JSON.parse(stdout)).toMatchObject({ system: 'mine', systemOptions: { pause: 3 }, status: 'done' })
   })
 
-  it('rejects a file that exports no system with one line', slow, async () => {
+  it('rejects a file that exports no system with one line', async () => {
     const file = join(home, 'other.ts')
     await writeFile(file, 'export const value = 1')
     const { stderr, exitCode } = await tutti('run', '--system', file, ...small)
@@ -281,7 +281,7 @@ export const mine = defineSystem({
 `
 
 describe('tutti compare', () => {
-  it('writes a report and results, and prints the table and the verdicts', slow, async () => {
+  it('writes a report and results, and prints the table and the verdicts', async () => {
     const out = join(home, 'compare')
     const { exitCode, stdout, stderr } = await tutti(
       'compare',
@@ -304,7 +304,7 @@ describe('tutti compare', () => {
     expect(JSON.parse(readFileSync(join(out, 'results.json'), 'utf8'))).toMatchObject({ form: 'tutti-results' })
   })
 
-  it('prints results.json with --json', async () => {
+  it('prints results.json with --json', release, async () => {
     const out = join(home, 'compare')
     const args = ['--workloads', 'ols/linear-small', '--workers', '1,2', '--fabrics', 'virtual', '--out', out, '--json']
     const { exitCode, stdout, stderr } = await runCommand(['compare', ...args])
@@ -346,7 +346,7 @@ console.log(JSON.stringify({ epochs: run.summary.epochs, accuracy: run.final.tes
     expect(JSON.parse(stdout)).toMatchObject({ epochs: 2, accuracy: expect.any(Number), ranks: 1 })
   })
 
-  it.runIf(hasMpi())('runs the script once under mpirun, and uses the other processes as workers', slow, async () => {
+  it.runIf(hasMpi())('runs the script once under mpirun, and uses the other processes as workers', async () => {
     const file = join(home, 'train.ts')
     await writeFile(file, script("system: 'bsp', fabric: 'mpi', workers: 2"))
     const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))

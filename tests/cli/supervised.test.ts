@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { readLock } from '../../src/engine/records/folder-lock.ts'
 import { autofit, data, KMeans, runWorkload } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
-import { slow } from '../slow.ts'
+import { release, slow, slowSample } from '../slow.ts'
 import { tutti } from './run-command.ts'
 import { startCommand } from './start-command.ts'
 
@@ -84,14 +84,14 @@ describe('the number of workers', slow, () => {
   it.skipIf(!hasMpi()).for([
     { args: waves, system: 'bsp', workers: 2 },
     { args: ['run', '--environment', 'cart-pole'], system: 'rl-ppo', workers: 1 },
-  ])('follows --hosts-from with the default system $system', async ({ args, system, workers }) => {
+  ])('follows --hosts-from with the default system $system', slowSample(0), async ({ args, system, workers }) => {
     const [out, hosts] = [newFolder(), join(root, 'hosts.txt')]
     writeFileSync(hosts, `localhost:${workers}\n`)
     await tutti(...args, '--steps', '2', '--fabric', 'mpi', '--hosts-from', hosts, '--out', out)
     expect(JSON.parse(textIn(out, 'config.json'))).toMatchObject({ system, workers })
   })
 
-  it('stays the same after a search restarts', async () => {
+  it('stays the same after a search restarts', release, async () => {
     const flags = '--trials 3 --workers 2 --fault crash:0@10 --restarts 1'.split(' ')
     const out = newFolder()
     expect((await tutti('fit', table, ...flags, '--out', out)).stderr).toContain('continuing with 2 workers')
@@ -100,7 +100,7 @@ describe('the number of workers', slow, () => {
 })
 
 describe('--standby', slow, () => {
-  it('takes over from a killed driver, while a second standby waits until the user stops the run', async () => {
+  it('takes over from a killed driver, while a second standby waits until the user stops the run', release, async () => {
     const out = newFolder()
     const standbys = [0, 1].map(() => startCommand(['run', '--standby', out]))
     const driver = await endlessRun(out, '--fabric', hasMpi() ? 'mpi' : 'threads')

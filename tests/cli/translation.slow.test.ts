@@ -6,12 +6,11 @@ import { readLines } from '../../src/data/corpora/read-content.ts'
 import { runWorkload, workloadData } from '../../dist/experiments/workloads/run.js'
 import type { DeepWorkload } from '../../dist/experiments/workloads/workload.js'
 import { metrics, nn, optim, workloads } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 import { whereIs } from '../../dist/data/registry/load.js'
 
 const { found, paths } = await whereIs('multi30k')
 
-it.skipIf(!found)('records the BLEU score of the translations that it saves', slow, async () => {
+it.skipIf(!found)('records the BLEU score of the translations that it saves', async () => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-translation-'))
   const size = { sourceSteps: 13, targetSteps: 13, layers: 1, width: 32 }
   const workload: DeepWorkload = {

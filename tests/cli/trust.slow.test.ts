@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tutti } from './run-command.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-trust-'))
@@ -65,7 +64,7 @@ it('a model of --split by predicts rows with and without that column, and warns 
   expect(await tutti('predict', dir, cents)).toMatchObject({ exitCode: 0, stderr: '' })
 })
 
-it('in a file without a header, --keep marks the column of --split by in new rows', slow, async () => {
+it('in a file without a header, --keep marks the column of --split by in new rows', async () => {
   const bare = file('bare.csv', lines)
   const { dir } = await fitOrders('--data', bare, '--split', 'by:0')
   const withColumn = await tutti('predict', dir, bare, '--target', 'last', '--keep', '0')
@@ -75,7 +74,7 @@ it('in a file without a header, --keep marks the column of --split by in new row
   expect(withColumn.stdout.replaceAll(/^c\d+,/gm, '')).toBe(without.stdout)
 })
 
-it('tutti run holds out the rows of --split', slow, async () => {
+it('tutti run holds out the rows of --split', async () => {
   const out = join(folder, 'network')
   expect((await tutti('run', '--data', orders, '--split', 'by:customer:50%', '--epochs', '1', '--out', out)).exitCode).toBe(0)
   expect(JSON.parse(readFileSync(join(out, 'config.json'), 'utf8'))).toMatchObject({ rows: 200 })

@@ -10,7 +10,7 @@ import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
 import { dist } from '../contracts/built.ts'
 import { comparisonSoFar } from '../../src/experiments/compare/compare.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 
 const { compare, defineSystem, loadSystem, readRun } = (await import(
   pathToFileURL(join(dist, 'index.js')).href
@@ -65,7 +65,7 @@ function sharedComparison() {
 }
 
 describe('memory', () => {
-  it('of a small case does not depend on a large case before it', slow, async () => {
+  it('of a small case does not depend on a large case before it', release, async () => {
     const large: CompareCase = { ...regression, workload: 'ols/linear', rows: 500_000 }
     const { comparison } = await watch({ cases: [large, regression] })
     const [ofLarge, after] = comparison!.rows.map((row) => row.peakBytesPerHost)
@@ -183,7 +183,7 @@ describe('a process that dies', () => {
     expect(comparison!.rows.map((row) => row.status)).toEqual(['failed', 'done'])
   })
 
-  it('is also a failed case if its run had not begun', slow, async () => {
+  it('is also a failed case if its run had not begun', async () => {
     const out = folder()
     cpSync((await sharedComparison()).out, out, { recursive: true })
     const kill = (progress: CompareProgress): void => {
@@ -210,7 +210,7 @@ describe('a process that dies', () => {
     expect(seen.map(({ event }) => event.type)).toEqual(['begin'])
   })
 
-  it('is ended, with the comparison, by a listener that throws', async () => {
+  it('is ended, with the comparison, by a listener that throws', release, async () => {
     const { error, pids } = await watch({ cases: [endless, network] }, ({ event }) => {
       if (event.type === 'step') throw new RangeError('of the listener')
     })
@@ -234,7 +234,7 @@ export default defineSystem({
 })
 `
 
-  it('runs in its own process if it comes from a file, and otherwise in this process', slow, async () => {
+  it('runs in its own process if it comes from a file, and otherwise in this process', release, async () => {
     const file = join(folder(), 'mine.ts')
     writeFileSync(file, source('mine'))
     const loaded = await loadSystem(file)
@@ -258,7 +258,7 @@ export default defineSystem({
     expect(comparison!.records[0]!.ranks[0]!.pid).toBe(pids.get(1))
   })
 
-  it('does not start processes endlessly if loading its file starts a comparison', slow, async () => {
+  it('does not start processes endlessly if loading its file starts a comparison', async () => {
     const file = join(folder(), 'script.mjs')
     const entry = (name: string) => pathToFileURL(join(dist, name)).href
     writeFileSync(
@@ -302,7 +302,7 @@ describe('an invalid case', () => {
 describe('tutti compare', () => {
   const args = ['compare', '--workloads', 'ols/linear-small,mlp/waveform', '--workers', '2', '--steps', '10000000']
 
-  it('reports the finished runs and exits with code 130 when it is stopped', slow, async () => {
+  it('reports the finished runs and exits with code 130 when it is stopped', release, async () => {
     const out = folder()
     const command = startCommand([...args, '--out', out])
     await command.says('[1/2]')
@@ -316,7 +316,7 @@ describe('tutti compare', () => {
     expect(existsSync(join(out, 'results.json'))).toBe(true)
   })
 
-  it('leaves no process behind when it is killed', slow, async () => {
+  it('leaves no process behind when it is killed', async () => {
     const command = startCommand([...args, '--out', folder()])
     await command.says('[1/2]')
     const child = await vi.waitFor(() => {
@@ -331,7 +331,7 @@ describe('tutti compare', () => {
     await vi.waitFor(() => expect(isThere(child)).toBe(false), { timeout: 20_000 })
   })
 
-  it('ends with code 1 and a report when a run failed', slow, async () => {
+  it('ends with code 1 and a report when a run failed', release, async () => {
     const out = folder()
     const { exitCode, stderr } = await tutti(
       ...['compare', '--workloads', 'mlp/waveform', '--systems', 'bsp', '--workers', '1,2', '--rows', '600', '--epochs', '1'],

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest'
 import { workloadData } from '../../dist/experiments/workloads/run.js'
 import { runWorkload, workloads } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 
-it('the LSTM forecasts later windows better than the seasonal naive forecast', slow, async () => {
+it('the LSTM forecasts later windows better than the seasonal naive forecast', async () => {
   const { features, target } = (await workloadData(workloads['lstm/demand']!, undefined)).test!
   const [[, length, channels], [, horizon]] = [features.shape, target!.shape]
   const squares = Array.from(target!.values, (value, at) => {

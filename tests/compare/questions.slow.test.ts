@@ -6,6 +6,7 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { ResultsDocument } from '../../dist/experiments/compare/report/results.js'
 import { compare, data, nn, optim } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
+import { release } from '../slow.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'tutti-questions-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
@@ -23,7 +24,7 @@ const small = '--workloads mlp/waveform --rows 600 --steps 20'
 const table = '--data examples/customers.csv --target stays'
 
 describe('the questions', () => {
-  it('finds the rows from which on simulated hosts win', async () => {
+  it('finds the rows from which on simulated hosts win', release, async () => {
     const { answer, rows } = await compared(
       '--workloads mlp/waveform --systems bsp --fabrics virtual --workers 2,4 --threads-per-process 2 --network wan --rows 600,1200 --epochs 1',
     )
@@ -34,7 +35,7 @@ describe('the questions', () => {
     expect(two.bytesBetweenProcesses).toBeCloseTo(one.bytesPerStep, -2)
   })
 
-  it('races the settings of one system, with and without a slow worker', async () => {
+  it('races the settings of one system, with and without a slow worker', release, async () => {
     const flags = '--systems ssp:staleness=0,ssp:staleness=8 --fabrics virtual --workers 4 --reach accuracy=0.5 --fault slow:last@0x3'
     const { answer, rows } = await compared(`${small} ${flags}`)
     expect(rows.map((row) => [row.systemOptions.staleness, row.slowed])).toEqual([
@@ -46,14 +47,14 @@ describe('the questions', () => {
     expect(answer('target')).toMatch(/rank 3 slowed 3 ×, simulated: ssp:staleness=8 /)
   })
 
-  it('loses the last worker halfway, and says what that costs', async () => {
+  it('loses the last worker halfway, and says what that costs', release, async () => {
     const { answer, rows } = await compared(`${small} --systems bsp --workers 2 --fault crash:last@50% --restarts 1`)
     expect(rows[1].restarts![0].step).toBeGreaterThan(4)
     expect(rows[1].restarts![0].step).toBeLessThan(16)
     expect(answer('faults')).toMatch(/^All workers restart and finish: bsp on threads\. A restart takes/)
   })
 
-  it('forecasts 1,024 workers with a batch for each, also beyond the rows of the dataset', async () => {
+  it('forecasts 1,024 workers with a batch for each, also beyond the rows of the dataset', release, async () => {
     vi.stubEnv('XDG_CACHE_HOME', join(home, 'cache'))
     onTestFinished(() => void vi.unstubAllEnvs())
     const { answer, rows } = await compared(`${small} --systems bsp --workers 1,4,1024 --worker-batch-size 8 --network lan --forecast`)
@@ -132,7 +133,7 @@ describe('resuming', () => {
     expect(readFileSync(join(first.out, 'runs.csv'), 'utf8').trim().split('\n')).toHaveLength(3)
   })
 
-  it('keeps a failed run, unless it should be retried', async () => {
+  it('keeps a failed run, unless it should be retried', release, async () => {
     const spec = {
       workloads: ['mlp/waveform'],
       systems: ['bsp'],

@@ -11,7 +11,7 @@ import { syntheticRecord } from './synthetic-record.ts'
 import type { RunRecord } from '../../src/engine/records/record.ts'
 import { writeReport } from '../../dist/experiments/compare/report/write-report.js'
 import { launchBrowser, skipsBrowser } from '../browser.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept } from '../slow.ts'
 
 /** Each case has three runs, and ten charts that take time to draw. */
 const firstCases = (count: number): RunRecord[] => defaultComparison().slice(0, 3 * count)
@@ -55,7 +55,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     return { page, problems }
   }
 
-  it('shows the cost of a restart, and the workers over time', slow, async () => {
+  it('shows the cost of a restart, and the workers over time', release, async () => {
     const faults = [{ rank: 1, kind: 'crash', afterOperations: 20 }] as const
     const spec = { workloads: ['mlp/waveform'], systems: ['bsp'], workers: [2], until: { steps: 40 }, faults, restarts: 1 }
     await expect(compare({ ...spec, workers: [1] })).rejects.toThrow('the faults fit no run')
@@ -76,7 +76,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     [400, 'light'],
     [400, 'dark'],
     [1200, 'dark'],
-  ] as const)('draws every chart of every case at %i pixels, %s', slowExcept(0), async (width, scheme) => {
+  ] as const)('draws every chart of every case at %i pixels, %s', releaseExcept(0), async (width, scheme) => {
     const { page, problems } = await open(defaultComparison({ repeats: 2, cores: 4 }), width, scheme)
     for (let i = 0; i < 4; i++) {
       await page.locator(`#tab-${i}`).click()
@@ -111,7 +111,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     await page.close()
   })
 
-  it('the legend toggles runs, and a button toggles the theme', slow, async () => {
+  it('the legend toggles runs, and a button toggles the theme', release, async () => {
     const { page, problems } = await open(firstCases(1), 1200)
     const lines = page.locator('#case-0 [data-chart="metric-time"] .m-runs path')
     const before = await lines.count()
@@ -132,7 +132,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     await page.close()
   })
 
-  it('shows a tooltip under the pointer', slow, async () => {
+  it('shows a tooltip under the pointer', release, async () => {
     const { page, problems } = await open(firstCases(1), 1200)
     const chart = page.locator('#case-0 [data-chart="timeline"] svg')
     await chart.scrollIntoViewIfNeeded()
@@ -145,7 +145,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     await page.close()
   })
 
-  it('does not overflow with very many runs', slow, async () => {
+  it('does not overflow with very many runs', release, async () => {
     for (const width of [1200, 400]) {
       const { page, problems } = await open(manyRuns(), width)
       const size = await page.evaluate(() => [
@@ -161,7 +161,7 @@ describe.skipIf(skipsBrowser)('report.html in a browser', () => {
     }
   })
 
-  it('shows everything when printed, in light colours', slow, async () => {
+  it('shows everything when printed, in light colours', release, async () => {
     const { page } = await open(firstCases(2), 1200, 'dark')
     await page.emulateMedia({ media: 'print' })
     const state = await page.evaluate(() => [

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { runWhole, runWorkload } from '../../dist/experiments/workloads/run.js'
 import { compare, data, readRun, workloads } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 
 const virtual = { fabric: 'virtual', workers: 2 } as const
 const folder = (): string => mkdtempSync(join(tmpdir(), 'tutti-scores-'))
@@ -49,7 +49,7 @@ it('scores the test rows, and stores the score and the whole time', async () => 
   expect(readRun(out).summary).toEqual(summary)
 })
 
-it('keeps the record if a resumed run has nothing left to do', slow, async () => {
+it('keeps the record if a resumed run has nothing left to do', async () => {
   const options = { ...virtual, rows: 600, until: { steps: 4 }, out: folder() }
   const { summary } = await runWorkload('mlp/waveform', options)
   expect((await runWorkload('mlp/waveform', { ...options, resume: options.out })).summary).toEqual(summary)
@@ -74,25 +74,29 @@ it('pca-incremental reads all rows, and explains no more of their variance than 
 describe('compare', () => {
   const network = { workloads: ['mlp/waveform'], fabrics: ['virtual'], rows: [600], until: { epochs: 3 } } as const
 
-  it('shows the test accuracy of two forms of boosting', slow, async () => {
+  it('shows the test accuracy of two forms of boosting', async () => {
     const lists = { workloads: ['boosting/waveform'], systems: ['boost-adaboost', 'boost-preweak'], workers: [2] }
     const { rows } = await compare({ ...lists, fabrics: ['virtual'], systemOptions: { depth: 3, localRounds: 60 } })
     // AdaBoostClassifier has these scores with the same options.
     expect(rows.map(({ score }) => score?.value.toFixed(3))).toEqual(['0.810', '0.818'])
   })
 
-  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('finds when boosting reached its target on %s', async (fabric) => {
-    const one = { workload: 'boosting/waveform', system: 'boost-adaboost', fabric, workers: 2, rows: 1500 }
-    const { score, steps } = (await compare({ cases: [{ ...one, reach: 0.7 }] })).rows[0]!
-    const first = score!.earlier!.find(({ metric }) => metric >= 0.7)!
-    expect(first.step).toBeLessThan(steps / 2)
-    // Neither the warm-up nor the search may change what is learned.
-    const plain = async (count: number) =>
-      (await runWorkload(one.workload, { workers: 2, rows: 1500, system: one.system, until: { steps: count } })).summary
-    expect([first.metric, score!.value]).toEqual([(await plain(first.step)).score!.value, (await plain(steps)).score!.value])
-  })
+  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)(
+    'finds when boosting reached its target on %s',
+    release,
+    async (fabric) => {
+      const one = { workload: 'boosting/waveform', system: 'boost-adaboost', fabric, workers: 2, rows: 1500 }
+      const { score, steps } = (await compare({ cases: [{ ...one, reach: 0.7 }] })).rows[0]!
+      const first = score!.earlier!.find(({ metric }) => metric >= 0.7)!
+      expect(first.step).toBeLessThan(steps / 2)
+      // Neither the warm-up nor the search may change what is learned.
+      const plain = async (count: number) =>
+        (await runWorkload(one.workload, { workers: 2, rows: 1500, system: one.system, until: { steps: count } })).summary
+      expect([first.metric, score!.value]).toEqual([(await plain(first.step)).score!.value, (await plain(steps)).score!.value])
+    },
+  )
 
-  it('gives all systems the same measured costs, also in a run that is repeated for its lost scores', async () => {
+  it('gives all systems the same measured costs, also in a run that is repeated for its lost scores', release, async () => {
     const spec = { ...network, systems: ['bsp', 'topk'], workers: [2], train: { costs: 'measured' }, out: folder() } as const
     const first = (await compare(spec)).records
     rmSync(join(spec.out, 'mlp-waveform-topk-virtual-2-600-s1', 'metrics.jsonl'))
@@ -113,7 +117,7 @@ describe('compare', () => {
     expect((await warned)[0].message).toContain('gamma has no effect')
   })
 
-  it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', slow, async () => {
+  it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', async () => {
     const comparison = await compare({
       ...network,
       systems: ['solo', 'asp'],
@@ -133,7 +137,7 @@ describe('compare', () => {
     await expect(compare({ ...network, reach: { metric: 'accuracy', value: 98 } })).rejects.toThrow('from 0 to 1, got 98')
   })
 
-  it.skipIf(!hasMpi())('limits no link between threads', slow, async () => {
+  it.skipIf(!hasMpi())('limits no link between threads', release, async () => {
     const common = { workload: 'ols/linear-small', system: 'lin-ols', rows: 200, workers: 2 }
     const cases = [
       { ...common, fabric: 'threads' },

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { freePorts } from '../rabbitmq.ts'
-import { slow } from '../slow.ts'
+import { slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed, startProgram } from './programs.ts'
 
@@ -71,7 +71,7 @@ const tensorBoard = installed('clients/bin/tensorboard')
 
 it.skipIf(!tensorBoard).for(['auto', 'false'])(
   'TensorBoard with --load_fast=%s follows a resumed or replaced run',
-  slow,
+  slowSample(0),
   async (loader) => {
     const [port] = await freePorts(1)
     const pointsOf = async (tag: string) => {
@@ -100,7 +100,7 @@ it.skipIf(!tensorBoard).for(['auto', 'false'])(
 const mlflow = installed('mlflow/bin/uvicorn')
 const mlflowHome = tempFolder('mlflow')
 
-it.skipIf(!mlflow)('examples/mlflow.ts sends the options, the curves and the model of a run', slow, async () => {
+it.skipIf(!mlflow)('examples/mlflow.ts sends the options, the curves and the model of a run', async () => {
   const [port] = await freePorts(1)
   const server = `http://127.0.0.1:${port}`
   // `mlflow server` starts this command with these variables, but it first loads all of MLflow itself.

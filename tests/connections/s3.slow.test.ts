@@ -15,6 +15,7 @@ import { withWarnings } from '../estimators/with-warnings.ts'
 import { startRelay } from '../sites/relay.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed, startS3, tuttiTrusting } from './programs.ts'
+import { release } from '../slow.ts'
 
 const weed = installed('seaweedfs/bin/weed')
 const [home, store] = [tempFolder('s3-client'), tempFolder('s3-store')]
@@ -153,12 +154,12 @@ describe.skipIf(!weed)('S3', () => {
     return `s3://lake/${folder}`
   }
 
-  describe('paths', () => testPaths(folderOf, data.readFile))
+  describe('paths', release, () => testPaths(folderOf, data.readFile))
 
   describe('a large table', () => {
     beforeEach(() => void vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0'))
 
-    describe('paths', () => testPaths(folderOf, data.readFile))
+    describe('paths', release, () => testPaths(folderOf, data.readFile))
 
     it('is not downloaded for its first rows', async () => {
       await s3.put('long.csv', `a,b\n${'1,2\n'.repeat(5_000_000)}`)
@@ -213,7 +214,7 @@ describe.skipIf(!weed)('S3', () => {
     await expect(data.readFile('s3://lake/sales/part-1.csv')).rejects.toThrow(reason)
   })
 
-  it('resumes a run whose machine is lost, to the model of an unbroken run', async () => {
+  it('resumes a run whose machine is lost, to the model of an unbroken run', release, async () => {
     const flags = ['run', '--data', 's3://lake/sales', '--steps', '3000', '--checkpoint-every-seconds', '0.05']
     const env = { ...process.env, XDG_CACHE_HOME: join(home, 'lost') }
     const child = spawn(process.execPath, ['dist/cli/main.js', ...flags, '--out', 's3://lake/runs/a'], { env, stdio: 'ignore' })
@@ -236,7 +237,7 @@ describe.skipIf(!weed)('S3', () => {
     expect(readdirSync(join(home, 'cache/tutti/runs'))).toEqual([])
   })
 
-  it('lets workers write predictions as parts, which replace only those of an earlier job', async () => {
+  it('lets workers write predictions as parts, which replace only those of an earlier job', release, async () => {
     const model = join(home, 'for-parts')
     await fitInto(model)
     const long = part(0, 1200) + `${lines.join('\n')}\n`
@@ -267,7 +268,7 @@ describe.skipIf(!weed)('S3', () => {
   it.each([
     ['stream', [file, '--rows', '500'], '1,200 rows'],
     ['compare', ['--workloads', 'ols/linear', '--rows', '1k', '--workers', '1', '--fabrics', 'virtual'], 's3://lake/compare/report.html'],
-  ])('keeps and resumes tutti %s', async (command, flags, text) => {
+  ])('keeps and resumes tutti %s', release, async (command, flags, text) => {
     expect((await tutti(command, ...flags, '--out', `s3://lake/${command}`)).exitCode).toBe(0)
     const { exitCode, stdout, stderr } = await tutti(command, '--resume', `s3://lake/${command}`)
     expect([exitCode, (stdout + stderr).includes(text)], stderr).toEqual([0, true])

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { tutti } from '../cli/run-command.ts'
 import { picture, tinyModel } from '../pretrained/image-fixtures.ts'
 import { fc } from '../property.ts'
-import { slow } from '../slow.ts'
+import { slow, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed } from './programs.ts'
 import { serve } from '../cli/start-server.ts'
@@ -140,7 +140,7 @@ describe('every kind of model answers as tutti predict does', slow, () => {
     ['regression', ['fit', file, '--target', 'monthly', '--estimator', 'ridge'], []],
     ['clusters', ['fit', file, '--estimator', 'k-means'], []],
     ['stream', ['stream', file], []],
-  ])('%s', async (name, args, flags) => void (await expectSame(await made(name, ...args), rows, [file], flags)))
+  ])('%s', slowSample(0), async (name, args, flags) => void (await expectSame(await made(name, ...args), rows, [file], flags)))
 
   it('an ONNX file of an estimator', async () => {
     await made('exported', 'fit', file, '--estimator', 'decision-tree', '--save', join(home, 'tree.onnx'))
@@ -215,7 +215,7 @@ describe('every kind of model answers as tutti predict does', slow, () => {
     await expectSame(model, days.slice(30), [table])
   })
 
-  it.each(['bert', 'distilbert', 'gpt2'])('the text model %s', async (name) => {
+  it.each(['bert', 'distilbert', 'gpt2'])('the text model %s', slowSample(0), async (name) => {
     await expectSame(tinyModel(name), [{ text: 'a good film' }], ['--input', 'a good film'], name === 'gpt2' ? ['--tokens', '3'] : [])
   })
 

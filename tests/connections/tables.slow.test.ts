@@ -12,7 +12,6 @@ import { tutti } from '../cli/run-command.ts'
 import { withWarnings } from '../estimators/with-warnings.ts'
 import { formClinics, RunningSites } from '../sites/clinics.ts'
 import { startRelay } from '../sites/relay.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { skipsPostgres, startPostgres } from './programs.ts'
 
@@ -32,7 +31,7 @@ const textsIn = (dir: string): string =>
 
 beforeAll(async () => void expect((await tutti('fit', file, ...logistic, '--out', model)).exitCode).toBe(0))
 
-describe('standard input', slow, () => {
+describe('standard input', () => {
   const piped = (input: Buffer | string, ...args: string[]) =>
     spawnSync(process.execPath, ['dist/cli/main.js', ...args], { input, encoding: 'utf8' })
 
@@ -84,7 +83,7 @@ describe('a web server', () => {
     expect(textsIn(out) + refused.stdout + refused.stderr).not.toMatch(/cret/)
   })
 
-  it('never gives parts of two versions after a broken connection', slow, async () => {
+  it('never gives parts of two versions after a broken connection', async () => {
     let requests = 0
     listener = ({ headers }, response) => {
       if (++requests === 1)
@@ -152,13 +151,13 @@ describe('a web server', () => {
     ['rules', '--data', 'TABLE', '--min-support', '0.2'],
     ['run', '--data', 'TABLE', '--steps', '2', '--out', join(home, 'run')],
     ['compare', '--data', 'TABLE', '--systems', 'solo', '--workers', '1', '--steps', '2', '--out', join(home, 'compared')],
-  ])('serves tutti %s', slow, async (...args) => {
+  ])('serves tutti %s', async (...args) => {
     listener = (_, response) => response.end(csv)
     const { exitCode, stderr } = await tutti(...args.map((each) => (each === 'TABLE' ? at('my.csv') : each)))
     expect(exitCode, stderr).toBe(0)
   })
 
-  it('gives rows that workers can train on after the copy is gone', slow, async () => {
+  it('gives rows that workers can train on after the copy is gone', async () => {
     listener = (_, response) => response.end(csv)
     const rows = await data.readFile(at('gone.csv'), { target: 'stays' })
     expect((await new Pipeline(['auto', new LogisticRegression()]).fit(rows, { workers: 2 })).score(rows)).toBeGreaterThan(0.8)
@@ -176,7 +175,7 @@ it.each([
   expect(stderr).toMatch(line)
 })
 
-describe.skipIf(skipsPostgres())('PostgreSQL', slow, () => {
+describe.skipIf(skipsPostgres())('PostgreSQL', () => {
   let server: Awaited<ReturnType<typeof startPostgres>>
   const address = (login = 'ann:se%23cret', port = server.port) => `postgresql://${login}@127.0.0.1:${port}/postgres`
   const all = 'select * from customers order by customer; -- all rows'

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import { data, type Dataset, nn, optim, summarizeRun, train, TrainedModel, type TrainRun } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
-import { slowUnless } from '../slow.ts'
+import { releaseUnless } from '../slow.ts'
 import type { AnySystem } from 'tutti/systems'
 import { parameterLength } from '../../src/nn/parameter.ts'
 import { initialise } from '../../dist/nn/initialise.js'
@@ -91,7 +91,7 @@ describe('a model with adapters', () => {
   for (const system of ofNetworks) {
     it(
       `is trained by ${system.id}, which neither changes nor sends the frozen parameters`,
-      slowUnless(quick.includes(system.id)),
+      releaseUnless(quick.includes(system.id)),
       async () => {
         const [small, large] = [adapted(modelFor(system)(1)), adapted(modelFor(system)(32))]
         const [ofSmall, ofLarge] = [await run(system, small), await run(system, large)]
@@ -103,7 +103,7 @@ describe('a model with adapters', () => {
   }
 
   for (const id of ['bsp', 'fsdp', 'gpipe', 'tp', 'owt', 'yadan', 'oyama']) {
-    it(`on convolutions learns the same with ${id} as with one worker`, slowUnless(id === 'tp'), async () => {
+    it(`on convolutions learns the same with ${id} as with one worker`, releaseUnless(id === 'tp'), async () => {
       const start = adapted(ofImages(1))
       const [alone, together] = [await run(systems.solo!, start), await run(ofNetworks.find((system) => system.id === id)!, start)]
       expectOnlyTrainedChange(start, together)

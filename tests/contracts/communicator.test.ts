@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName, LaunchOptions } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { ChecksJob } from './check-tools.ts'
-import { slowUnless } from '../slow.ts'
+import { releaseUnless } from '../slow.ts'
 
 const module = await rankModule('communicator-checks.ts')
 const mpi = hasMpi()
@@ -33,7 +33,7 @@ const cases: readonly Case[] = [
 describe('communicator', () => {
   for (const each of cases) {
     const threads = each.threadsPerProcess === undefined ? '' : `, ${each.threadsPerProcess} per process`
-    it(`${each.fabric}, ${each.workers} workers${threads}`, { ...slowUnless(each.workers === 3), timeout: 60_000 }, async () => {
+    it(`${each.fabric}, ${each.workers} workers${threads}`, { ...releaseUnless(each.workers === 3), timeout: 60_000 }, async () => {
       // MPI processes are not shared, so that they also have to finalise.
       const keepThreads = each.fabric === 'virtual' || each.fabric === 'threads'
       const options: LaunchOptions<ChecksJob> = { ...each, module, job: { long: 1_000_003 }, keepThreads, timeoutMs: 20_000 }

@@ -8,7 +8,7 @@ import { descendantsOf, type Running } from '../failures/processes.ts'
 import { dist, fabric, hasMpi, rankModule } from './built.ts'
 import type { FaultJob } from './fault-rank.ts'
 import { segmentsOf } from '../../src/fabric/mpi/leftovers.ts'
-import { slow, slowExcept, slowUnless } from '../slow.ts'
+import { release, releaseExcept, releaseUnless, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const module = await rankModule('fault-rank.ts')
@@ -71,7 +71,7 @@ describe('a worker that fails', () => {
         // Crashes are tested at every moment. The other faults take seconds, so they are tested once.
         if (kind !== 'crash' && when !== 'during') continue
         it(`${name}: ${kind} ${when} the run`, {
-          ...slowUnless(
+          ...releaseUnless(
             name === 'virtual' || (name === 'threads' && kind !== 'hang') || (name === 'mpi' && kind === 'crash' && when === 'during'),
           ),
           timeout: 40_000,
@@ -107,7 +107,7 @@ describe('a worker that fails', () => {
 
   it.each(mpi ? ['mpi', 'hybrid'] : [])(
     '%s: all workers name the one that never gets ready',
-    { ...slow, timeout: 40_000 },
+    { ...release, timeout: 40_000 },
     async (name) => {
       const job = { steps, endlessPrepare: lost }
       const { result, pids } = await run({ fabric: name as FabricName, job, ...(name === 'hybrid' ? { threadsPerProcess: 1 } : {}) })
@@ -119,44 +119,36 @@ describe('a worker that fails', () => {
     },
   )
 
-  it.each(['crash', 'throw', 'hang'] as const)(
-    'threads: %s of a worker while the others wait for it in shared memory',
-    slowExcept(0, 1),
-    async (kind) => {
-      const { result } = await run({ fabric: 'threads', job: { steps, meet: true }, faults: [{ rank: lost, kind, afterOperations: 7 }] })
-      expect(result.error?.message).toContain(`rank ${lost}`)
-      expect(result.rankErrors.map((error) => error?.details['ranks'] ?? [lost])).toEqual([[lost], [lost], [lost]])
-      // The worker reached the eighth barrier before its fault. The others continue to the ninth, unless they learn of the fault before all
-      // have arrived.
-      expect([7, 8]).toContain(result.rankErrors[0]?.details['step'])
-    },
-  )
+  it.each(['crash', 'throw', 'hang'] as const)('threads: %s of a worker while the others wait for it in shared memory', async (kind) => {
+    const { result } = await run({ fabric: 'threads', job: { steps, meet: true }, faults: [{ rank: lost, kind, afterOperations: 7 }] })
+    expect(result.error?.message).toContain(`rank ${lost}`)
+    expect(result.rankErrors.map((error) => error?.details['ranks'] ?? [lost])).toEqual([[lost], [lost], [lost]])
+    // The worker reached the eighth barrier before its fault. The others continue to the ninth, unless they learn of the fault before all
+    // have arrived.
+    expect([7, 8]).toContain(result.rankErrors[0]?.details['step'])
+  })
 
-  it.skipIf(!mpi).each(['mpi', 'hybrid'] as const)(
-    '%s: a process that is killed from outside',
-    { ...slow, timeout: 40_000 },
-    async (name) => {
-      let killed: readonly number[] = []
-      const { result, pids } = await run({
-        fabric: name,
-        job: { steps: 1e9 },
-        onEvent: (event, rank) => {
-          const { pid } = event as { pid?: number }
-          if (pid === undefined || rank !== 2) return
-          killed = name === 'hybrid' ? [2, 3] : [2]
-          process.kill(pid, 'SIGKILL')
-        },
-      })
-      expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
-      for (const rank of [0, 1]) expect(result.rankErrors[rank]).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
-      await expectEnded(pids)
-    },
-  )
+  it.skipIf(!mpi).each(['mpi', 'hybrid'] as const)('%s: a process that is killed from outside', { timeout: 40_000 }, async (name) => {
+    let killed: readonly number[] = []
+    const { result, pids } = await run({
+      fabric: name,
+      job: { steps: 1e9 },
+      onEvent: (event, rank) => {
+        const { pid } = event as { pid?: number }
+        if (pid === undefined || rank !== 2) return
+        killed = name === 'hybrid' ? [2, 3] : [2]
+        process.kill(pid, 'SIGKILL')
+      },
+    })
+    expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
+    for (const rank of [0, 1]) expect(result.rankErrors[rank]).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
+    await expectEnded(pids)
+  })
 
   it.skipIf(!mpi).each([
     ['a frozen process is lost', 'SIGSTOP', 0],
     ['a survivor may save for longer than the silence limit', 'SIGKILL', 5500],
-  ] as const)('%s', { ...slow, timeout: 60_000 }, async (_, signal, savingMs) => {
+  ] as const)('%s', { ...release, timeout: 60_000 }, async (_, signal, savingMs) => {
     const { result, pids, saved } = await run({
       fabric: 'mpi',
       workers: 2,
@@ -170,7 +162,7 @@ describe('a worker that fails', () => {
     await expect.poll(() => pids.filter(isAlive), { timeout: 20_000 }).toEqual([])
   })
 
-  it.skipIf(!mpi)('the user may give parameters of MPI that tutti also sets', { ...slow, timeout: 40_000 }, async () => {
+  it.skipIf(!mpi)('the user may give parameters of MPI that tutti also sets', { timeout: 40_000 }, async () => {
     const mpirunArgs = ['--mca', 'mpi_yield_when_idle', '1', '-mca', 'oob_tcp_keepalive_probes', '9']
     expect((await run({ fabric: 'mpi', workers: 2, mpirunArgs })).result.error).toBeUndefined()
   })
@@ -179,7 +171,7 @@ describe('a worker that fails', () => {
     ['a flag that mpirun rejects', ['--no-such-flag']],
     ['a setting that MPI rejects', ['--mca', 'pml', 'unknown']],
     ['a flag that Node rejects', ['-x', 'NODE_OPTIONS=--no-such-flag']],
-  ])('%s is not a loss', { ...slow, timeout: 40_000 }, async (_, mpirunArgs) => {
+  ])('%s is not a loss', { timeout: 40_000 }, async (_, mpirunArgs) => {
     const { result } = await run({ fabric: 'mpi', workers: 2, survives: true, mpirunArgs })
     expect(result.error?.message).toMatch(/^mpirun: could not start the workers/)
     expect(result.loss).toBeUndefined()
@@ -187,7 +179,7 @@ describe('a worker that fails', () => {
 
   it.skipIf(!mpi || process.platform !== 'linux')(
     'a process that is killed before MPI starts ends the run',
-    { ...slow, timeout: 40_000 },
+    { timeout: 40_000 },
     async () => {
       const ended = run({ fabric: 'mpi', job: { steps } })
       let started: readonly Running[] = []
@@ -205,7 +197,7 @@ describe('a worker that fails', () => {
 
   it.skipIf(!mpi || process.platform !== 'linux')(
     'a killed mpirun is named in the error, and leaves no shared memory',
-    { ...slow, timeout: 40_000 },
+    { timeout: 40_000 },
     async () => {
       let segments: readonly string[] = []
       let mpirun: number | undefined
@@ -234,7 +226,7 @@ describe('a worker that fails', () => {
 
   it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))(
     '%s: the run fails with the error of a listener that throws',
-    slowExcept(0),
+    releaseExcept(0),
     async (name) => {
       const { result, pids } = await run({
         fabric: name,
@@ -249,17 +241,17 @@ describe('a worker that fails', () => {
     },
   )
 
-  it.each(fabrics)('%s: accepts an infinite timeout', { ...slow, timeout: 40_000 }, async (name) => {
+  it.each(fabrics)('%s: accepts an infinite timeout', { ...slowSample(0), timeout: 40_000 }, async (name) => {
     const { result } = await run({ fabric: name, timeoutMs: Number.POSITIVE_INFINITY, job: { steps: 300, stoppable: true, pauseMs: 3 } })
     expect(result.error).toBeUndefined()
   })
 
-  it('an error in prepare names the worker', slow, async () => {
+  it('an error in prepare names the worker', async () => {
     const { result } = await run({ fabric: mpi ? 'mpi' : 'threads', job: { steps, badPrepare: 0 } })
     expect(result.error).toMatchObject({ code: 'RANK_FAILED', message: 'rank 0: no data here' })
   })
 
-  it('a thread in an endless loop is named, and abandoned until the process exits', { ...slow, timeout: 40_000 }, async () => {
+  it('a thread in an endless loop is named, and abandoned until the process exits', { timeout: 40_000 }, async () => {
     const script = fileURLToPath(new URL('./stuck-driver.mjs', import.meta.url))
     const child = spawn(process.execPath, [script, dist, module.href], { stdio: ['ignore', 'pipe', 'inherit'] })
     let said = ''
@@ -277,7 +269,7 @@ describe('a worker that fails', () => {
 
   it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))(
     '%s: a slow worker only delays the run',
-    slowExcept(0),
+    releaseExcept(0),
     async (name) => {
       const { result } = await run({ fabric: name, faults: [{ rank: 1, kind: 'slow', afterOperations: 10, factor: 3 }] })
       expect(result.error).toBeUndefined()
@@ -288,7 +280,7 @@ describe('a worker that fails', () => {
 
 describe('stopping', () => {
   for (const name of fabrics.filter((each) => each !== 'virtual')) {
-    it(`${name}: workers that are asked to stop agree on the step`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
+    it(`${name}: workers that are asked to stop agree on the step`, { timeout: 40_000 }, async () => {
       const stop = new AbortController()
       const { result } = await run({
         fabric: name,
@@ -303,7 +295,7 @@ describe('stopping', () => {
       expect(result.results[0]).toBeGreaterThan(0)
     })
 
-    it(`${name}: stopAtOnce aborts all workers without saving`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
+    it(`${name}: stopAtOnce aborts all workers without saving`, { ...releaseUnless(name === 'threads'), timeout: 40_000 }, async () => {
       const stop = new AbortController()
       const { result, pids, saved } = await run({
         fabric: name,
@@ -328,7 +320,7 @@ describe.skipIf(!mpi)('a driver that is killed', () => {
     ['hybrid', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: busy }],
     ['mpi, workers that hang inside MPI', { fabric: 'mpi', workers: 3, job: { steps: 1e9, endless: 1 } }],
     ['hybrid, workers that hang inside MPI', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: { steps: 1e9, endless: 3 } }],
-  ])('lets the workers save, and leaves no process behind: %s', { ...slowExcept(0), timeout: 60_000 }, async (_, options) => {
+  ])('lets the workers save, and leaves no process behind: %s', { ...releaseExcept(0), timeout: 60_000 }, async (_, options) => {
     const script = fileURLToPath(new URL('./killed-driver.mjs', import.meta.url))
     const folder = mkdtempSync(`${folders}/saved-`)
     const args = [script, dist, module.href, JSON.stringify({ ...options, job: { ...options.job, folder } })]

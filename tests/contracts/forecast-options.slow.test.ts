@@ -5,7 +5,6 @@ import { describe, expect, it } from 'vitest'
 import { autofit, data } from '../../dist/index.js'
 import { word } from '../../src/base/rng.ts'
 import { startCommand } from '../cli/start-command.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { acceptedOptions, expectOptionsMatter, type Options } from './option-contract.ts'
 
@@ -42,7 +41,7 @@ const refused = {
   onProgress: () => {},
 }
 
-describe('forecasts', slow, () => {
+describe('forecasts', () => {
   it('use or reject each option of autofit', async () => {
     const filesAfter = async (options: Options) => {
       const out = join(folder, `overwrite-${String(options['overwrite'])}`)
@@ -55,6 +54,8 @@ describe('forecasts', slow, () => {
       names: (await acceptedOptions(result)).filter((name) => !passedOn.split(' ').includes(name)),
       cases: {
         ...Object.fromEntries(Object.entries(refused).map(([name, value]) => [name, { value, rejected: `${name} does not apply` }])),
+        device: { value: 'gpu', rejected: 'cannot use a GPU' },
+        precision: { value: 'tf32', rejected: 'only to a GPU' },
         time: { value: 'at' },
         horizon: { value: 2 },
         by: { value: 'shop' },

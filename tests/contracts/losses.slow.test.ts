@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName, FaultSpec, LaunchOptions } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { LossesJob, LossesResult } from './losses-rank.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { releaseExcept, slowSample } from '../slow.ts'
 
 const module = await rankModule('losses-rank.ts')
 const tasks = 30
@@ -28,7 +28,7 @@ describe('a run that may lose workers', () => {
     ['threads', 'hang', { victim }, faults('hang'), 'no response within 1500 ms'],
     ['threads', 'endless loop', { victim, way: 'stuck' }, [], 'no response within 1500 ms'],
   ]
-  it.each(ways)('%s: continues after %s', { ...slowExcept(0, 1, 2, 3, 4, 5), timeout: 40_000 }, async (name, _, job, given, reason) => {
+  it.each(ways)('%s: continues after %s', { timeout: 40_000 }, async (name, _, job, given, reason) => {
     const result = await run(name, job, { faults: given })
     expect(result.error).toBeUndefined()
     expect(result.results).toEqual([{ sum, lost: [victim] }, undefined, undefined, undefined])
@@ -45,20 +45,16 @@ describe('a run that may lose workers', () => {
   it.skipIf(!hasMpi()).each([
     ['mpi', 1],
     ['hybrid', 2],
-  ] as const)(
-    '%s: fails with a line that names the worker, despite mayLose',
-    { ...slow, timeout: 40_000 },
-    async (name, threadsPerProcess) => {
-      const result = await run(name, { victim }, { faults: faults('crash'), ...(name === 'hybrid' && { threadsPerProcess }) })
-      expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [victim] } })
-      expect(result.error?.message).toMatch(/^rank 2 lost[^\n]*$/)
-    },
-  )
+  ] as const)('%s: fails with a line that names the worker, despite mayLose', { timeout: 40_000 }, async (name, threadsPerProcess) => {
+    const result = await run(name, { victim }, { faults: faults('crash'), ...(name === 'hybrid' && { threadsPerProcess }) })
+    expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [victim] } })
+    expect(result.error?.message).toMatch(/^rank 2 lost[^\n]*$/)
+  })
 })
 
 describe('waiting for messages', () => {
   const fabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
-  it.each(fabrics)('%s: may exceed the timeout while a worker is busy', { ...slow, timeout: 40_000 }, async (name) => {
+  it.each(fabrics)('%s: may exceed the timeout while a worker is busy', { ...slowSample(0), timeout: 40_000 }, async (name) => {
     const result = await run(name, { longMs: 4000 }, { mayLose: false, workers: 3 })
     expect(result.error).toBeUndefined()
     expect(result.results[0]).toEqual({ sum, lost: [] })
@@ -66,7 +62,7 @@ describe('waiting for messages', () => {
 
   it.each(['virtual', ...fabrics] as const)(
     '%s: is a deadlock if all workers wait',
-    { ...slowExcept(0), timeout: 40_000 },
+    { ...releaseExcept(0), timeout: 40_000 },
     async (name) => {
       const { error } = await run(name, { forgets: true }, { mayLose: false })
       expect(error).toMatchObject({ code: 'PROTOCOL', details: { ranks: [0, 1, 2, 3] } })

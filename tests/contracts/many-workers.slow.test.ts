@@ -13,6 +13,7 @@ import { networkProfiles } from '../../src/fabric/link-costs.ts'
 import { systems } from '../../dist/systems/index.js'
 import { type Counts, scalingLimits, usualGrowth } from '../../scripts/scaling-limits.mjs'
 import { hasData } from '../has-data.ts'
+import { slowSample } from '../slow.ts'
 import { countingBuild } from './counting-build.ts'
 import { jobOf } from './many-workers-jobs.ts'
 import type { AnySystem } from 'tutti/systems'
@@ -43,7 +44,10 @@ async function countsOf(system: AnySystem, job = jobOf(system)): Promise<Counts[
 
 const parallel = Object.values<AnySystem>(systems).filter(({ isSerial, exampleWorkers }) => !isSerial && exampleWorkers !== 1)
 
-it.for(parallel.map((system) => [system.id, system] as const))('%s scales to 32 workers', async ([id, system], { skip }) => {
+/** CI runs one system for each kind of communication. */
+const sample = slowSample(...['bsp', 'ssp', 'gpipe', 'km-lloyd', 'gbt-hist'].map((id) => parallel.findIndex((system) => system.id === id)))
+
+it.for(parallel.map((system) => [system.id, system] as const))('%s scales to 32 workers', sample, async ([id, system], { skip }) => {
   const workload = workloads[jobOf(system).workload]
   skip(workload.kind !== 'agent' && !(await hasData(workload.data)), 'its dataset is missing')
   const [few, many] = (await countsOf(system)) as [Counts, Counts]

@@ -6,7 +6,6 @@ import { loadModel, loadPretrained } from '../../dist/index.js'
 import { tokenizerOf } from '../../src/nn/pretrained/tokenizer.ts'
 import { withoutEffect } from '../../src/nn/pretrained/unused-settings.ts'
 import { changedFiles, expected, farthest, tinyEncoder } from '../pretrained/tiny-encoders.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 type Files = Record<string, object>
@@ -111,7 +110,7 @@ const overridden: Record<string, string[]> = {
 /** The graph in an ONNX file already contains the settings of its architecture. */
 const builtFromSettings = readdirSync(tinyEncoder('')).filter((name) => !name.includes('.') && !name.endsWith('-onnx'))
 
-it.for(builtFromSettings)('no key of %s is ignored in silence', slow, async (name) => {
+it.for(builtFromSettings)('no key of %s is ignored in silence', async (name) => {
   const copy = changedFiles(folder, name, moreFiles[name] ?? {})
   const outcome = async (): Promise<string> => {
     const { model, table } = await loadPretrained(copy)

@@ -291,6 +291,8 @@ it('autofit', long, async () => {
     estimator: { value: 'svm', rejected: 'needs a search' },
     embed: { value: './encoder', rejected: /text/ },
     embedColumns: { value: ['x0'], rejected: 'no encoder' },
+    device: { value: 'gpu', rejected: 'cannot use a GPU' },
+    precision: { value: 'tf32', rejected: 'only to a GPU' },
     task: { value: 'links', rejected: /edges/ },
     within: { value: 'x0', rejected: /ranking/ },
     weight: { value: 'trust', rejected: 'weight: unknown column' },

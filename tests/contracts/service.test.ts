@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { ServiceJob, ServiceResult } from './service-rank.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const module = await rankModule('service-rank.ts')
@@ -41,7 +41,7 @@ describe('service threads', () => {
     }
   })
 
-  it.each(cases)('$fabric: a service may be idle for longer than the timeout', { ...slow, timeout: 60_000 }, async (each) => {
+  it.each(cases)('$fabric: a service may be idle for longer than the timeout', { ...release, timeout: 60_000 }, async (each) => {
     const job = { idle: { ms: 3500, folder: mkdtempSync(join(folder, each.fabric)) } }
     const { error } = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job, timeoutMs: 2500 })
     expect(error).toBeUndefined()

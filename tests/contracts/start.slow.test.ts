@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { cacheForFlags, loadScript, writeCodeCache } from '../../dist/code-cache.js'
 import { run } from '../pack/run.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { dist } from './built.ts'
 
@@ -103,7 +103,7 @@ const tinySpec = (steps: number): string => `{
   until: { steps: ${steps} },
 }`
 
-it('two runs share the thread that refreshes their locks, and it outlasts the first run', slow, async () => {
+it('two runs share the thread that refreshes their locks, and it outlasts the first run', async () => {
   const output = await outputOf(`
     import { existsSync, readFileSync, statSync } from 'node:fs'
     import { setTimeout } from 'node:timers/promises'
@@ -130,7 +130,7 @@ it('two runs share the thread that refreshes their locks, and it outlasts the fi
 
 const canSeeFreeCore = process.platform === 'linux' && availableParallelism() > 1
 
-it.runIf(canSeeFreeCore)('fit, predict and evaluate use the task workers that they have started ahead', slow, async () => {
+it.runIf(canSeeFreeCore)('fit, predict and evaluate use the task workers that they have started ahead', release, async () => {
   const [table, out] = [join(scratch, 'table.csv'), join(scratch, 'fit')]
   writeFileSync(table, `a,b,y\n${Array.from({ length: 9000 }, (_, row) => `${row % 97},${row % 89},${(row % 83) / 7}\n`).join('')}`)
   for (const args of [

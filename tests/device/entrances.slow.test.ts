@@ -11,6 +11,7 @@ import { tones, wav, write, writeRecordings } from '../media/made-up.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
 import { tinyGpt2 } from '../pretrained/tiny-gpt2.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { release } from '../slow.ts'
 
 const home = tempFolder('device-entrances')
 const at = (name: string): string => join(home, name)
@@ -55,7 +56,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     return () => void vi.unstubAllEnvs()
   })
 
-  it('predictFile writes the same values with one program, and other ones with bfloat16', async () => {
+  it('predictFile writes the same values with one program, and other ones with bfloat16', release, async () => {
     const written = async (options: Parameters<typeof predictFile>[3]) => {
       await predictFile(at('network'), at('rows.csv'), at('out.csv'), { workers: 1, ...options })
       return Array.from(readFileSync(at('out.csv'), 'utf8').matchAll(/,([\d.]+)$/gm), ([, probability]) => Number(probability))
@@ -76,7 +77,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(several.gpu.loss).toBeCloseTo(several.cpu.loss, 4)
   })
 
-  it('evaluate gives the perplexity of a language model with at most three programs', async () => {
+  it('evaluate gives the perplexity of a language model with at most three programs', release, async () => {
     const lines = Array.from({ length: 21 }, (_, row) => 'a b '.repeat(8).slice(0, 1 + ((row * 5) % 30)))
     write(at('texts.txt'), lines.join('\n'))
     const { cpu, gpu } = await onBoth(`evaluate ${tinyGpt2} @texts.txt --out @report`)
@@ -106,7 +107,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(relativeError(served, expected)).toBeLessThan(1e-3)
   })
 
-  it('a run scores its recordings, and threads decode them for one GPU', async () => {
+  it('a run scores its recordings, and threads decode them for one GPU', release, async () => {
     writeRecordings(at('words'), 70)
     const { score } = await result('run --data @words/list.csv --split by:speaker --steps 2 --device gpu --out @of-words')
     expect(score.rows).toBeGreaterThan(0)
@@ -123,7 +124,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(scores.gpu.accuracy).toBe(scores.cpu.accuracy)
   })
 
-  it('a run translates its test sentences', async () => {
+  it('a run translates its test sentences', release, async () => {
     const pairs = reviews(40).map(({ text, label }) => `${text.split(' ').slice(0, 4).join(' ')},very ${label}`)
     table('pairs.csv', 'from,to', pairs)
     const line = 'run --data @pairs.csv --target to --task text --epochs 1 --device gpu --out @translator'
@@ -138,7 +139,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     ['serve @trees --port 0 --device gpu', /serve: .* cannot use a GPU/],
     ['fit @rows.csv --target label --device gpu --out @refused', /estimators cannot use a GPU/],
     ['predict @network @rows.csv --precision bfloat16', /precision applies only to a GPU/],
-  ])('tutti %s is refused', async (line, message) => {
+  ])('tutti %s is refused', release, async (line, message) => {
     await result('fit @rows.csv --target label --estimator decision-tree --resume-or-start --out @trees')
     const { exitCode, stderr } = await tutti(...words(line))
     expect(exitCode).toBeGreaterThan(0)

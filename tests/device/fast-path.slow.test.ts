@@ -13,6 +13,7 @@ import { trainingGraph } from '../../src/nn/training-graph.ts'
 import { optim } from '../../dist/index.js'
 import { H200 } from './h200.ts'
 import { cudaPlugin, lacksPlugins } from './plugins.ts'
+import { release, slowSample } from '../slow.ts'
 
 const optimizer = optim.adagrad()
 let gpu: H200 | undefined
@@ -30,7 +31,7 @@ function compileStep(model: nn.Model, { batchSize, tables = [], ...options }: Hl
 describe.skipIf(lacksPlugins())('for an H200', () => {
   afterAll(() => gpu?.[Symbol.dispose]())
 
-  it('a step of a ResNet is one CUDA graph, in which cuDNN convolves', () => {
+  it('a step of a ResNet is one CUDA graph, in which cuDNN convolves', release, () => {
     const { module, launches } = compileStep(nn.resnetCifar(8), { batchSize: 64, precision: 'bfloat16' })
     // The first layer needs no gradient of its input, and each other convolution has two gradients.
     expect(module.match(/custom_call_target="__cudnn\$conv/g)).toHaveLength(3 * 7 - 1)
@@ -43,12 +44,12 @@ describe.skipIf(lacksPlugins())('for an H200', () => {
   })
 
   // Only cuDNN's choice of a kernel needs a GPU. It follows all of XLA's checks and optimisations.
-  it.each([16, 512])('attention over %i tokens reaches cuDNN', (steps) => {
+  it.each([16, 512])('attention over %i tokens reaches cuDNN', slowSample(0), (steps) => {
     const model = nn.transformerLm({ vocabulary: 64, steps, width: 128, heads: 2, layers: 1 })
     expect(() => compileStep(model, { batchSize: 4, precision: 'bfloat16' })).toThrow(/StreamExecutor is null.*__cudnn\$fmhaSoftmax/)
   })
 
-  it('recomputing the activations saves memory', () => {
+  it('recomputing the activations saves memory', release, () => {
     const model = nn.transformerLm({ vocabulary: 64, steps: 64, width: 128, heads: 2, layers: 4 })
     const [kept, recomputed] = [false, true].map((recompute) => compileStep(model, { batchSize: 256, precision: 'tf32', recompute }))
     expect(recomputed.temporaryBytes).toBeLessThan(0.7 * kept.temporaryBytes)

@@ -4,12 +4,13 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { lacksPlugins } from './plugins.ts'
 import { loadPretrained } from '../../src/index.ts'
 import { Device } from '../../src/nn/runtime/device/device.ts'
+import { slowSample } from '../slow.ts'
 
 const folderOf = (name: string): string => fileURLToPath(new URL(`../golden/pretrained/${name}`, import.meta.url))
 
 describe.skipIf(lacksPlugins())('on the device', () => {
   // Mistral has a sliding window, and Qwen3 normalises its heads.
-  it.each(['gpt2', 'mistral', 'qwen3'])('%s draws the same tokens, also when prompts wait for a slot', async (name) => {
+  it.each(['gpt2', 'mistral', 'qwen3'])('%s draws the same tokens, also when prompts wait for a slot', slowSample(0), async (name) => {
     await using model = await loadPretrained(folderOf(name))
     const prompts = ['a', 'a b c d', 'the end', 'b', 'c a']
     const options = { tokens: 12, topK: 3, temperature: 2, batchSize: 2 }

@@ -21,7 +21,7 @@ import { standInDriver } from '../install/stand-in-nvidia.ts'
 import { run } from '../systems/small-run.ts'
 import { workingFolder } from '../working-folder.ts'
 import { failingPlugin, standInPlugin } from './stand-in-plugin.ts'
-import { modelFromJSON } from '../../src/nn/model.ts'
+import { release, slowSample } from '../slow.ts'
 
 const home = workingFolder('device-guards')
 const rows = Array.from({ length: 40 }, (_, row) => `${row % 7},${row % 3},${row % 2 ? 'a' : 'b'}`)
@@ -47,8 +47,7 @@ async function swapPrograms(right: Partial<TrainSpec>, wrong: Partial<TrainSpec>
   for (const [at, file] of (await programsOf(right)).entries()) copyFileSync(others[at]!, file)
 }
 
-function deepNetwork() {
-  const { model, relu, batchNorm, dense } = layers
+function deepNetwork({ model, relu, batchNorm, dense } = layers) {
   const block = (x: layers.Tensor) => relu(batchNorm(dense(x, 32, { bias: false })))
   return model('deep', { x: [21] }, ({ x }) => dense(Array.from({ length: 12 }).reduce<layers.Tensor>(block, x), 3))
 }
@@ -81,7 +80,7 @@ function expectOneLine({ exitCode, stderr }: { readonly exitCode: number; readon
 describe.skipIf(lacksPlugins())('on the device', () => {
   const onDevice = { fabric: 'virtual', device: 'gpu' } as const
 
-  it.each(['bsp', 'pdream'])('a wrong program for a layer stops %s before its first step', async (system) => {
+  it.each(['bsp', 'pdream'])('a wrong program for a layer stops %s before its first step', slowSample(0), async (system) => {
     const withLayer = (layer: typeof nn.relu) => {
       const model = nn.model('layers', { x: [21] }, ({ x }) => nn.dense(nn.relu(nn.dense(layer(nn.dense(x, 8)), 8)), 3))
       return { ...onDevice, system, workers: 2, model }
@@ -104,23 +103,27 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   it('a deep network passes, although it amplifies rounding beyond the limit', async () => {
     const { summary } = await run({
       ...onDevice,
-      model: modelFromJSON(deepNetwork().toJSON()),
+      model: deepNetwork(nn),
       precision: 'bfloat16',
       until: { steps: 1 },
     })
     expect(summary.device!.gradientError).toBeGreaterThan(0.1)
   })
 
-  it.each([1, 2, 3])('bright images pass in bfloat16 with the seed %i, although a bias has no gradient but rounding', async (seed) => {
-    useNewCache()
-    const random = seeded(seed)
-    const features = Uint8Array.from({ length: 128 * 256 }, () => 215 + 30 * random())
-    const target = Int32Array.from({ length: 128 }, (_, row) => row % 2)
-    const images = data.fromArrays({ features, shape: [128, 1, 16, 16], target, normalize: { scale: 1 / 255, shift: 0 } })
-    const model = nn.model('bright', { x: [1, 16, 16] }, ({ x }) => nn.dense(nn.flatten(nn.relu(nn.batchNorm(nn.conv2d(x, 8, 3)))), 2))
-    const { summary } = await run({ ...onDevice, model, data: images, seed, globalBatchSize: 32, until: { steps: 2 } })
-    expect(summary.steps).toBe(2)
-  })
+  it.each([1, 2, 3])(
+    'bright images pass in bfloat16 with the seed %i, although a bias has no gradient but rounding',
+    slowSample(0),
+    async (seed) => {
+      useNewCache()
+      const random = seeded(seed)
+      const features = Uint8Array.from({ length: 128 * 256 }, () => 215 + 30 * random())
+      const target = Int32Array.from({ length: 128 }, (_, row) => row % 2)
+      const images = data.fromArrays({ features, shape: [128, 1, 16, 16], target, normalize: { scale: 1 / 255, shift: 0 } })
+      const model = nn.model('bright', { x: [1, 16, 16] }, ({ x }) => nn.dense(nn.flatten(nn.relu(nn.batchNorm(nn.conv2d(x, 8, 3)))), 2))
+      const { summary } = await run({ ...onDevice, model, data: images, seed, globalBatchSize: 32, until: { steps: 2 } })
+      expect(summary.steps).toBe(2)
+    },
+  )
 
   it('a slightly wrong gradient stops that network, with the name of the operator', async () => {
     const { Greater } = onnxNodes
@@ -140,7 +143,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect((await run(onDevice)).summary.device!.gradientError).toBe(0.00123)
   })
 
-  it('a lost driver gives the fix, and the last checkpoint survives', async () => {
+  it('a lost driver gives the fix, and the last checkpoint survives', release, async () => {
     const line = 'run --data rows.csv --target label --steps 40 --checkpoint-every-seconds 0 --device gpu --json'.split(' ')
     const whole = JSON.parse((await tutti(...line)).stdout)
     usePlugin(failingPlugin(join(home, 'lost.so'), cpuPlugin, 'CUDA_ERROR_DEVICE_UNAVAILABLE\n    at stream.cc', { runs: 20 }))
@@ -152,7 +155,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(summary.finalLoss).toBeCloseTo(whole.finalLoss, 5)
   })
 
-  it('a newer plugin works, even if it has dropped a flag', async () => {
+  it('a newer plugin works, even if it has dropped a flag', release, async () => {
     const flag = 'xla_allow_excess_precision'
     usePlugin(failingPlugin(join(home, 'newer.so'), cpuPlugin, `No such compile option: '${flag}'`, { flag }))
     const { stdout, stderr } = await runCommand(`${training} --json`.split(' '), home)
@@ -201,7 +204,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     ['another kind of file', () => 'rows.csv', /rows.csv cannot be loaded.*tutti install gpu/],
     ['an incompatible interface', () => standInPlugin(home, 1, 0), /has an unknown interface.*got 1\.0.*tutti install gpu/],
     ["NVIDIA's plugin without a GPU", () => cudaPlugin, /there is no GPU.*tutti doctor/],
-  ])('%s ends a run', async (_, plugin, message) => {
+  ])('%s ends a run', slowSample(0), async (_, plugin, message) => {
     usePlugin(plugin())
     expectOneLine(await runCommand(`${training} --workers 2`.split(' '), home), message)
   })

@@ -8,6 +8,7 @@ import { tutti } from '../cli/run-command.ts'
 import { openRecorded, recordedNames, recordedRows } from '../engine/pytorch-models.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
 import { workingFolder } from '../working-folder.ts'
+import { release, slowSample } from '../slow.ts'
 
 const home = workingFolder('device-models')
 const lines = reviews(64).map(({ text, label }) => `${text},${label}`)
@@ -27,7 +28,7 @@ const cases = [
 ]
 
 describe.skipIf(lacksPlugins())('on the device', () => {
-  it.each(cases)('$name from PyTorch learns and predicts as there with $system', async ({ name, ...spread }) => {
+  it.each(cases)('$name from PyTorch learns and predicts as there with $system', slowSample(0), async ({ name, ...spread }) => {
     const { model, dataset, features, before, after } = openRecorded(name, home)
     const recipe = {
       precision: 'float32',
@@ -40,7 +41,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(relativeError(values, after)).toBeLessThan(1e-3 * relativeError(before, after))
   })
 
-  it('the commands fine-tune the adapters of an encoder, and predict', async () => {
+  it('the commands fine-tune the adapters of an encoder, and predict', release, async () => {
     const run = `run --model ${tinyEncoder()} --data reviews.csv --target label --adapt 2 --steps 4 --workers 2 --precision float32`
     await output(`${run} --out cpu`)
     expect(await output(`${run} --out gpu --device gpu`)).toMatch(/^device +software device; a step uploads/m)
@@ -50,7 +51,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(relativeError(await predicted('gpu'), await predicted('cpu'))).toBeLessThan(1e-3)
   })
 
-  it('runWorkload takes the device', async () => {
+  it('runWorkload takes the device', release, async () => {
     const { summary } = await runWorkload('mlp/waveform', { device: 'gpu', fabric: 'virtual', until: { steps: 1 } })
     expect(summary.device).toMatchObject({ isSoftware: true })
   })

@@ -7,6 +7,7 @@ import { hasMpi } from '../contracts/built.ts'
 import { distance, run } from '../systems/small-run.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { expectLikeCpu } from './like-cpu.ts'
+import { slowSample } from '../slow.ts'
 
 type Spec = Partial<TrainSpec>
 
@@ -32,7 +33,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     optim.rmsprop({ learningRate: 1e-3, centered: true, momentum: 0.5, epsilonPlacement: 'inside' }),
     optim.lars({ learningRate: 5, weightDecay }),
     optim.lamb({ learningRate: 0.01 }),
-  ])('the optimiser %j learns the same', async (optimizer) => {
+  ])('the optimiser %j learns the same', slowSample(0), async (optimizer) => {
     await expectLikeCpu({ optimizer, fabric: 'virtual' })
   })
 
@@ -59,7 +60,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
       globalBatchSize: 8,
     },
   }
-  it.each(Object.keys(options))('a run with %s learns the same', async (name) => {
+  it.each(Object.keys(options))('a run with %s learns the same', slowSample(0), async (name) => {
     await expectLikeCpu({ fabric: 'virtual', ...options[name] })
   })
 
@@ -77,7 +78,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   })
 
   const fabrics = hasMpi() ? (['threads', 'mpi', 'hybrid'] as const) : (['threads'] as const)
-  it.each(fabrics)('learns the same on %s', async (fabric) => {
+  it.each(fabrics)('learns the same on %s', slowSample(0), async (fabric) => {
     await expectLikeCpu({ fabric, workers: fabric === 'hybrid' ? 4 : 2, model: withDropout, optimizer: adam })
   })
 

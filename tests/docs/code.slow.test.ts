@@ -17,7 +17,7 @@ import { type data, readRun, type RunOptions, type RunRecord, type TuttiError, w
 import { systems } from '../../dist/systems/index.js'
 import { rowsOf, smallOf } from '../contracts/systems-runs.ts'
 import { hasData } from '../has-data.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { type Block, blocksOf, pages } from './pages.ts'
 import { giveNames } from './reader.ts'
 import { enterSandbox, withTinyModels } from './sandbox.ts'
@@ -67,7 +67,7 @@ describe('code of the manual', () => {
   }
   const isHowTo = ({ name }: { readonly name: string }): boolean => name.startsWith('docs/how-to/')
   it.each(examples.filter((block) => !isHowTo(block)))('$name runs', runs)
-  it.each(examples.filter(isHowTo))('$name runs', slow, runs)
+  it.each(examples.filter(isHowTo))('$name runs', runs)
 })
 
 type StoppedRun = TuttiError & { readonly record?: RunRecord }
@@ -104,7 +104,7 @@ describe('the call on the page of each system', () => {
   const complete = firstCalls.filter(({ call }) => !call.startsWith('fit(') && !call.includes('…'))
   const explaining = complete.filter(({ id }) => systems[id]?.family === 'explain')
 
-  it.for(complete.filter((each) => !explaining.includes(each)))('runs $id', slow, async ({ id, call }, { skip }) => {
+  it.for(complete.filter((each) => !explaining.includes(each)))('runs $id', release, async ({ id, call }, { skip }) => {
     const { data: own, dataOptions } = workloads[systems[id]!.workloads[0]!]!
     const dataset = (otherDatasets[id] ?? own) as data.DatasetId
     const needsRows = call.includes('(rows')
@@ -119,7 +119,7 @@ describe('the call on the page of each system', () => {
     expect(readRun(`runs/call-${id}`)).toMatchObject({ config: { system: id }, summary: { status: 'done' } })
   })
 
-  it.each(explaining)('explains all columns with $id', slow, async ({ id, call }) => {
+  it.each(explaining)('explains all columns with $id', async ({ id, call }) => {
     const given = `const rows = digits\nconst model = await new ${id === 'ig' ? 'MLP' : 'RandomForest'}Classifier().fit(rows)`
     const result = await resultOf(id, `${given}\nexport const result = await ${call}`)
     const entries = (Array.isArray(result) ? result : (result as { importances: unknown }).importances) as { column: string }[]

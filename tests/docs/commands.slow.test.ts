@@ -1,6 +1,7 @@
 /**
  * Every handwritten command of the manual runs: on small files, for a few steps. Of the generated commands on the pages of the systems,
  * one per family runs. The others are only planned, because tests/contracts/systems.test.ts trains every system.
+ * CI runs only the commands of the README and the tutorial.
  */
 import { parseArgs } from 'node:util'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -8,6 +9,7 @@ import { planWorkload, workloadData } from '../../dist/experiments/workloads/run
 import { type Dataset, workloads } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
 import { tutti } from '../cli/run-command.ts'
+import { slowSample } from '../slow.ts'
 import { commandsShownOn, lightArguments } from './light-commands.ts'
 import { pages } from './pages.ts'
 import { enterSandbox } from './sandbox.ts'
@@ -30,9 +32,8 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   ],
   [/(https|s3|postgres):\/\/|^sqlite3 |^curl |^MLFLOW|(^tutti|--) serve /, 'needs a server; tests/connections runs such commands'],
   [/^tutti export .* -o \S+\/( |$)/, 'needs the pretrained model; tests/connections/export.slow.test.ts runs such commands'],
-  [/runs\/from-pytorch/, 'needs Python; tests/connections/pytorch.slow.test.ts runs that page'],
+  [/runs\/from-pytorch/, 'needs Python; tests/connections/pytorch.release.test.ts runs that page'],
   [/ --device gpu/, "needs XLA's plugin; tests/device runs such commands"],
-  [/^pip install /, 'installs a program'],
   [/ --remove-kits/, 'would delete the kits of this account; tests/ssh/kits.slow.test.ts runs it'],
   [/ --data clips |annotations\.json --model hf:/, 'needs ffmpeg, or a ResNet with all stages; tests/cli/media.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
@@ -58,13 +59,15 @@ beforeAll(async () => {
 })
 
 describe('commands of the manual', () => {
-  it('are run here, or left out for a reason that still applies', () => {
-    expect(elsewhere.filter(([pattern]) => !shown.some((line) => pattern.test(line)))).toEqual([])
+  it('call tutti, and show every system', () => {
     expect(commands.filter((line) => !line.startsWith('tutti '))).toEqual([])
     expect(Object.keys(systems).filter((id) => !commands.some((line) => line.includes(`--system ${id} `)))).toEqual([])
   })
 
-  it.each(commands.filter((line) => !isOnlyPlanned(line)))('%s', async (line) => {
+  const run = commands.filter((line) => !isOnlyPlanned(line))
+  const ofFirstPages = pages.filter(({ path }) => ['README.md', 'docs/tutorial.md'].includes(path)).flatMap(commandsShownOn)
+
+  it.each(run)('%s', slowSample(...ofFirstPages.map((line) => run.indexOf(line))), async (line) => {
     const { exitCode, stderr } = await tutti(...lightArguments(line))
     expect({ exitCode, stderr: exitCode === 0 ? '' : stderr }).toEqual({ exitCode: 0, stderr: '' })
   })

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun } from '../../dist/index.js'
 import { distance, run, sameBits, spreadSystems } from '../systems/small-run.ts'
-import { slowExcept } from '../slow.ts'
 
 const model = nn.model('normed', { x: [21] }, ({ x }) => {
   const input = nn.batchNorm(x, { name: 'input' })
@@ -55,7 +54,7 @@ describe('running statistics', () => {
 })
 
 describe('a model with batch norm', () => {
-  it.each(spreadSystems)('on one worker of %s %o trains like solo', slowExcept(0), async (system, systemOptions) => {
+  it.each(spreadSystems)('on one worker of %s %o trains like solo', async (system, systemOptions) => {
     const serial = await run({ ...shared, system: 'solo' })
     const one = await run({ ...shared, system, systemOptions, fabric: 'virtual', workers: 1 })
     expect(distance(one, serial)).toBeLessThan(1e-5)
@@ -77,18 +76,14 @@ describe('a model with batch norm', () => {
     expect(sameBits(threads, serial)).toBe(true)
   })
 
-  it.each(['asp', 'ssp', 'local', 'avg1'])(
-    'learns on two workers of %s, and its statistics are those of the data',
-    slowExcept(0),
-    async (system) => {
-      const result = await run({ ...shared, system, fabric: 'virtual', workers: 2, until: { steps: 60 }, evaluateEvery: 60 })
-      expect(result.final.testAccuracy).toBeGreaterThan(0.7)
-      const serial = await run({ ...shared, until: { steps: 60 }, evaluateEvery: 60 })
-      const [got, expected] = [values(result, 'input.running_var'), values(serial, 'input.running_var')]
-      for (const [i, value] of expected.entries()) expect((got[i] as number) / value).toBeGreaterThan(0.7)
-      for (const [i, value] of expected.entries()) expect((got[i] as number) / value).toBeLessThan(1.4)
-    },
-  )
+  it.each(['asp', 'ssp', 'local', 'avg1'])('learns on two workers of %s, and its statistics are those of the data', async (system) => {
+    const result = await run({ ...shared, system, fabric: 'virtual', workers: 2, until: { steps: 60 }, evaluateEvery: 60 })
+    expect(result.final.testAccuracy).toBeGreaterThan(0.7)
+    const serial = await run({ ...shared, until: { steps: 60 }, evaluateEvery: 60 })
+    const [got, expected] = [values(result, 'input.running_var'), values(serial, 'input.running_var')]
+    for (const [i, value] of expected.entries()) expect((got[i] as number) / value).toBeGreaterThan(0.7)
+    for (const [i, value] of expected.entries()) expect((got[i] as number) / value).toBeLessThan(1.4)
+  })
 
   it('rejects padded batches', async () => {
     await expect(run({ ...shared, lastBatch: 'pad' })).rejects.toThrow(

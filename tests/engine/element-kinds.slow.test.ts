@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, KMeans, LinearRegression, nn, optim, train } from '../../dist/index.js'
 import { AdaBoostClassifier, GradientBoostingClassifier } from '../../dist/estimators/index.js'
-import { slow, slowExcept } from '../slow.ts'
 
 type Rows = ReturnType<typeof data.fromArrays>
 type Task = 'classification' | 'regression'
@@ -48,7 +47,7 @@ it.each([
   ['svm-dpsvm', 'classification', {}],
   ['boost-lo-dist', 'classification', {}],
   ['gbt-hist', 'regression', {}],
-] as const)('%s learns the same from rows and targets of every type', slowExcept(0), async (system, task, systemOptions) => {
+] as const)('%s learns the same from rows and targets of every type', async (system, task, systemOptions) => {
   await expectAlike(task, async (of) => {
     const { state, summary } = await learn({ system, data: of, systemOptions, fabric: 'virtual', workers: 2, maxSteps: 3 })
     // `exactCenters` repeats the centres without rounding to float32.
@@ -57,7 +56,7 @@ it.each([
   })
 })
 
-it.each(['bsp', 'fl-fedavg'])('%s learns the same from rows, targets and validation rows of every type', slow, async (system) => {
+it.each(['bsp', 'fl-fedavg'])('%s learns the same from rows, targets and validation rows of every type', async (system) => {
   await expectAlike('regression', async (of) => {
     const { model, final } = await train({
       ...{ model: nn.mlp([2, 3, 1]), data: of, validation: of, optimizer: optim.sgd({ learningRate: 0.001 }), until: { epochs: 1 } },

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, type FitRun, type FitSpec, KMeans, nn, optim, train } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
-import { slow, slowExcept } from '../slow.ts'
 
 const blobs = await data.load('blobs', { rows: 300, testRows: 0, dims: 3, classes: 4, noise: 0.4 })
 const line = await data.load('linear', { rows: 300, testRows: 0, dims: 4 })
@@ -93,7 +92,6 @@ describe('k-means gives the same result for sparse and dense rows', async () => 
 
   it.each([['virtual', 1], ['virtual', 3], ...(hasMpi() ? ([['mpi', 2]] as const) : [])] as const)(
     'on %s × %i',
-    slowExcept(0, 1),
     async (fabric, workers) => {
       expect(data.sparseOf(sparse.features)).toBeDefined()
       for (const how of [{}, { sampleWeight, partition: { kind: 'iid' } as const }]) {
@@ -120,7 +118,6 @@ describe('partitions in fit and train', () => {
 
   it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)(
     'k-means on %s finds the same centres with every partition',
-    slowExcept(0),
     async (fabric) => {
       const alone = await new KMeans(init).fit(blobs)
       for (const partition of fabric === 'mpi' ? partitions.slice(2, 4) : partitions) {
@@ -132,7 +129,7 @@ describe('partitions in fit and train', () => {
     },
   )
 
-  it.runIf(hasMpi())('a network learns identical parameters if each process holds only its own rows', slow, async () => {
+  it.runIf(hasMpi())('a network learns identical parameters if each process holds only its own rows', async () => {
     const scored = await data.load('blobs', { rows: 100, testRows: 50, dims: 3, classes: 4 })
     const how = {
       model: nn.mlp([3, 4, 4]),

@@ -6,6 +6,7 @@ import { systems } from '../../dist/systems/index.js'
 import { features, networkFor, refusedFile, spreadSystems, trainWith } from '../../scripts/features.mjs'
 import { distance } from '../systems/small-run.ts'
 import { resolveOptions } from '../../dist/systems/define.js'
+import { slowSample } from '../slow.ts'
 
 const taken = new Set<string>()
 /** The runs on one worker, which many systems are compared with. */
@@ -21,6 +22,7 @@ const partsOf = (id: string): number => {
 
 it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) => [id, feature] as const)))(
   '%s: %s',
+  slowSample(...Object.keys(features).keys()),
   async (system, feature) => {
     // Batch norm over few rows amplifies rounding errors quickly, so this run is shorter.
     const length = feature === 'batch norm' ? { until: { steps: 10 }, evaluateEvery: 10 } : {}

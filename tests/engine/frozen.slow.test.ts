@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { loadModel, nn, optim, summarizeRun, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance, perceptron, run, sameBits } from '../systems/small-run.ts'
-import { slow, slowExcept } from '../slow.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-frozen-'))
 const deep = nn.mlp([21, 64, 64, 3])
@@ -24,7 +23,7 @@ const systems = [
   ['asp', {}],
 ] as const
 
-describe.each(systems)('%s %o', slowExcept(0), (system, systemOptions) => {
+describe.each(systems)('%s %o', (system, systemOptions) => {
   const spec = { system, systemOptions, workers: 2, optimizer: optim.adam({ learningRate: 0.01 }) } satisfies Partial<TrainSpec>
 
   it('sends only the trainable parameters', async () => {
@@ -77,7 +76,7 @@ it('a pipeline resumes from a checkpoint of solo, and the other way round', asyn
   }
 })
 
-it('fsdp shards large frozen parameters, and learns the same as one worker', slow, async () => {
+it('fsdp shards large frozen parameters, and learns the same as one worker', async () => {
   const spec = { model: nn.freeze(nn.mlp([21, 1025, 1025, 3]), ['d1.*', 'd2.*']), until: { steps: 2 } }
   const [alone, split] = [await run({ ...spec, system: 'solo', workers: 1 }), await run({ ...spec, system: 'fsdp', workers: 3 })]
   // In each step, a worker sends its third of the layer to the two others.

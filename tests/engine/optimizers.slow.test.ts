@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, schedule } from '../../dist/index.js'
 import { distance, run } from '../systems/small-run.ts'
-import { slowExcept } from '../slow.ts'
 
 const rules = {
   adagrad: optim.adagrad({ learningRate: 0.05, initialAccumulator: 0.1 }),
@@ -12,7 +11,7 @@ const rules = {
   lamb: optim.lamb({ learningRate: 0.01 }),
 } as const
 
-describe.each(Object.entries(rules))('%s', slowExcept(0), (name, optimizer) => {
+describe.each(Object.entries(rules))('%s', (name, optimizer) => {
   const looksAtLayers = name === 'lars' || name === 'lamb'
 
   it('on two workers equals solo with two micro-batches', async () => {

@@ -11,7 +11,7 @@ import { runCommand } from '../cli/start-command.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { run } from '../systems/small-run.ts'
 import { useOwnProcesses } from '../own-processes.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { releaseExcept } from '../slow.ts'
 import {
   computeGradients,
   defineStatisticSystem,
@@ -63,7 +63,7 @@ async function lineOf(promise: Promise<unknown>): Promise<string> {
 describe('a custom classical system', () => {
   const maxSteps = 25
 
-  it.each(fabrics)('passed as a value, learns the same on %s as on one worker', slowExcept(0), async (fabric) => {
+  it.each(fabrics)('passed as a value, learns the same on %s as on one worker', async (fabric) => {
     const alone = await learn({ system: gradientDescent, data: rows, maxSteps })
     const many = await learn({ system: gradientDescent, data: rows, maxSteps, fabric, workers: 2 })
     const exact = await learn({ system: 'lin-ols', data: rows })
@@ -76,13 +76,13 @@ describe('a custom classical system', () => {
     }
   })
 
-  it.each(['counts.mjs', 'counts.ts'])('is loaded from a file, %s', slowExcept(1), async (name) => {
+  it.each(['counts.mjs', 'counts.ts'])('is loaded from a file, %s', async (name) => {
     const path = system(`export const counts = defineStatisticSystem(${counting('counts')})`, name)
     const { state } = await learn({ system: await loadSystem(path), data: rows, workers: 3 })
     expect([...state['total']!.values]).toEqual([2000])
   })
 
-  it('resumes from its checkpoint', slow, async () => {
+  it('resumes from its checkpoint', async () => {
     const out = folder()
     const half = { system: gradientDescent, data: rows, workers: 2, out }
     await learn({ ...half, maxSteps: 5 })
@@ -91,7 +91,7 @@ describe('a custom classical system', () => {
     expect(resumed.state['coef']!.values).toEqual(whole.state['coef']!.values)
   })
 
-  it('can be compared with built-in systems', slow, async () => {
+  it('can be compared with built-in systems', async () => {
     const { rows: table } = await compare({
       systems: ['lin-ols', gradientDescent],
       workloads: ['ols/linear-small'],
@@ -109,7 +109,7 @@ describe('a custom classical system', () => {
     ])
   })
 
-  it.each(fabrics)('runs from the command line on %s', slowExcept(1), async (fabric) => {
+  it.each(fabrics)('runs from the command line on %s', releaseExcept(1), async (fabric) => {
     const args = ['--steps', '3', '--rows', '1000', '--workers', '2', '--fabric', fabric, '--set', 'rate=0.5', '--out', folder(), '--json']
     const { stdout, stderr, exitCode } = await runCommand(['run', '--system', file, ...args])
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 })

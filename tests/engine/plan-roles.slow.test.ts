@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { compare, data, fit as fitSystem, nn, optim, type RunRecord, stream, train } from 'tutti'
 import { type AnySystem, option } from 'tutti/systems'
 import { describe, expect, it } from 'vitest'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { agent, federated, online, program, trees } from './broker-systems.ts'
 
@@ -56,7 +55,7 @@ describe('the password of a broker', () => {
     await expect(invalid).rejects.toThrow(/^amqp: invalid URL(?!.*secret)/)
   })
 
-  it('is in no file or event of a comparison', slow, async () => {
+  it('is in no file or event of a comparison', async () => {
     const [out, events] = [join(scratch, 'compared'), [] as unknown[]]
     const spec = { systems: [federated], workloads: ['mlp/waveform'], workers: [1], rows: [400], until: { steps: 1 }, repeat: 1 }
     const comparison = await compare({ ...spec, systemOptions: { broker }, out }, { onProgress: (event) => void events.push(event) })

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { nn, optim, plan, type PlanSpec } from '../../dist/index.js'
 import { run, waveform } from '../systems/small-run.ts'
 import { findSystem } from '../../dist/systems/index.js'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 
 const slowLinks = { latencyMs: 0.1, bandwidthBytesPerS: 1e6 }
 
@@ -18,7 +18,7 @@ const spec = (units: number, more: Partial<PlanSpec> = {}): PlanSpec => ({
 it.each([
   ['many parameters and few rows', 512, 16, 'gpipe', 'bsp'],
   ['few parameters and many rows', 8, 600, 'bsp', 'gpipe'],
-])('on slow links, %s', slow, async (_, units, globalBatchSize, better, worse) => {
+])('on slow links, %s', async (_, units, globalBatchSize, better, worse) => {
   const { ways } = await plan(spec(units, { globalBatchSize, network: slowLinks, systems: [worse, better] }))
   expect(ways.map(({ system }) => system)).toEqual([better, worse])
 })
@@ -33,7 +33,7 @@ it('counts the bytes of bsp, and separates systems that learn differently', asyn
   expect([ways.length, others.map(({ system }) => system)]).toEqual([1, ['pdream']])
 })
 
-it('leaves out unsuitable systems, each with a one-line reason', slow, async () => {
+it('leaves out unsuitable systems, each with a one-line reason', async () => {
   const { ways, leftOut } = await plan(spec(8, { workers: 5, network: slowLinks, systems: ['gpipe', 'fl-fedavg', 'bsp'] }))
   expect(ways.map(({ system }) => system)).toEqual(['bsp'])
   expect(leftOut).toEqual([
@@ -50,7 +50,7 @@ it('rejects a spec that no system can train, and a single worker', async () => {
   await expect(plan(spec(8, { workers: 1 }))).rejects.toThrow(/at least 2 workers, got 1/)
 })
 
-it('auto takes the first system that the fabric can run, and the record names it', slow, async () => {
+it('auto takes the first system that the fabric can run, and the record names it', async () => {
   const chosen: string[] = []
   const { config } = await run(
     { system: 'auto', workers: 2 },
@@ -61,7 +61,7 @@ it('auto takes the first system that the fabric can run, and the record names it
   expect(['bit', '1e-9', '1e-5']).toContain(findSystem(config.system).rung)
 })
 
-it('plans a model that no single process can hold', slow, async () => {
+it('plans a model that no single process can hold', release, async () => {
   const model = nn.mlp([21, ...Array.from({ length: 12 }, () => 8192), 3])
   const { alone, ways } = await plan(spec(8, { model, workers: 4, network: slowLinks, systems: ['fsdp', 'gpipe'] }))
   expect(alone.memoryBytes).toBeGreaterThan(2 ** 32)

@@ -6,7 +6,6 @@ import { expect, it } from 'vitest'
 import { data, fit as run } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import squares, { runsIn } from './pool-system.ts'
-import { slow, slowExcept } from '../slow.ts'
 
 const nothing = data.fromArrays({ features: new Float32Array(8), shape: [8, 1], name: 'nothing' })
 const right = Float64Array.from({ length: 12 }, (_, n) => n * n)
@@ -19,7 +18,7 @@ function start() {
   return { out, log, spec: { system: squares, data: nothing, workers: 3, timeoutMs: 30_000, input: { log } } }
 }
 
-it.each(['virtual', 'threads'] as const)('on %s the tasks of a lost worker run elsewhere', slowExcept(0), async (fabric) => {
+it.each(['virtual', 'threads'] as const)('on %s the tasks of a lost worker run elsewhere', async (fabric) => {
   const { log, spec } = start()
   const { state, summary } = await run({ ...spec, fabric, faults: crash })
   expect(state['squares']!.values).toEqual(right)
@@ -34,7 +33,7 @@ it('a lost worker does not count as a failure of its task', async () => {
   expect(runsIn(log)[3]).toBe(3)
 })
 
-it.runIf(hasMpi())('on mpi a lost worker ends the run, and a resumed run keeps the finished tasks', slow, async () => {
+it.runIf(hasMpi())('on mpi a lost worker ends the run, and a resumed run keeps the finished tasks', async () => {
   const { out, log, spec } = start()
   const lost = run({ ...spec, out, fabric: 'mpi', faults: crash })
   await expect(lost).rejects.toMatchObject({ code: 'PEER_LOST', record: { summary: { checkpoint: join(out, 'checkpoint') } } })

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { readManifest, readTensors } from '../../src/engine/checkpoint/checkpoint.ts'
 import { optim, type TrainRun, type TrainSpec } from '../../dist/index.js'
-import { slow, slowExcept } from '../slow.ts'
 import { distance, run, sameBits } from '../systems/small-run.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-recovery-'))
@@ -23,7 +22,7 @@ async function crashed(given: Partial<TrainSpec>, afterOperations: number, ranks
 
 describe('a lost replica', () => {
   // Five operations in a row cover four steps and an evaluation.
-  it.each([12, 13, 14, 15, 16])('at operation %i changes neither the model nor the scores', slowExcept(0), async (operation) => {
+  it.each([12, 13, 14, 15, 16])('at operation %i changes neither the model nor the scores', async (operation) => {
     const given = { ...spec, keepBest: true, earlyStopping: { patience: 2 } }
     const resumed = await run({ ...given, resume: await crashed(given, operation, [0, 1]) })
     const whole = await run(given)
@@ -32,24 +31,20 @@ describe('a lost replica', () => {
     expect(resumed.best?.step).toBe(whole.best?.step)
   })
 
-  it.each([8, 9])('at operation %i, between an update and its report, does not repeat the update', slow, async (operation) => {
+  it.each([8, 9])('at operation %i, between an update and its report, does not repeat the update', async (operation) => {
     const given = { ...spec, system: 'dbs', systemOptions: { period: 1 } }
     expect(distance(await run({ ...given, resume: await crashed(given, operation) }), await run(given))).toBeLessThan(1e-5)
   })
 })
 
 describe('another number of workers', () => {
-  it.each(['goyal', 'lars', 'bsp'])(
-    '%s keeps its batches and learning rates, also if they do not divide',
-    slowExcept(0),
-    async (system) => {
-      const given = { ...spec, system, workers: 4, globalBatchSize: 13 }
-      const out = await crashed(given, 10)
-      const faults = [{ rank: 0, kind: 'crash', afterOperations: 10 }] as const
-      await expect(run({ ...given, workers: 3, resume: out, faults })).rejects.toMatchObject({ code: 'PEER_LOST' })
-      expect(distance(await run({ ...given, workers: 5, resume: out }), await run(given))).toBeLessThan(1e-5)
-    },
-  )
+  it.each(['goyal', 'lars', 'bsp'])('%s keeps its batches and learning rates, also if they do not divide', async (system) => {
+    const given = { ...spec, system, workers: 4, globalBatchSize: 13 }
+    const out = await crashed(given, 10)
+    const faults = [{ rank: 0, kind: 'crash', afterOperations: 10 }] as const
+    await expect(run({ ...given, workers: 3, resume: out, faults })).rejects.toMatchObject({ code: 'PEER_LOST' })
+    expect(distance(await run({ ...given, workers: 5, resume: out }), await run(given))).toBeLessThan(1e-5)
+  })
 
   it('keeps the sum of the unsent gradients', async () => {
     const out = folder()
@@ -69,7 +64,7 @@ describe('another number of workers', () => {
     ['local', { localSteps: 3 }],
     ['diloco', { innerSteps: 3 }],
     ['topk', { share: 0.3 }],
-  ])('%s continues from the survivors, but with the same workers from its exact checkpoint', slow, async (system, systemOptions) => {
+  ])('%s continues from the survivors, but with the same workers from its exact checkpoint', async (system, systemOptions) => {
     const given = { ...spec, system, systemOptions, evaluateEvery: 24 }
     const lose = () => crashed({ ...given, minWorkers: 2 }, 9, [0])
     const whole = await run(given)
@@ -80,13 +75,13 @@ describe('another number of workers', () => {
     expect(distance(fewer, whole)).toBeLessThan(0.15)
   })
 
-  it('still rejects other options of the system', slow, async () => {
+  it('still rejects other options of the system', async () => {
     const given = { ...spec, system: 'easgd', out: folder() }
     await run(given)
     await expect(run({ ...given, workers: 2, resume: given.out, systemOptions: { pull: 0.5 } })).rejects.toThrow(/learns differently/)
   })
 
-  it('gives every worker the best score, so that all stop at the same step', slow, async () => {
+  it('gives every worker the best score, so that all stop at the same step', async () => {
     const given = { ...spec, system: 'local', optimizer: optim.sgd({ learningRate: 1e-9 }), keepBest: true, out: folder() }
     await run({ ...given, until: { steps: 8 } })
     const resumed = await run({ ...given, workers: 4, resume: given.out, earlyStopping: { patience: 3 } })

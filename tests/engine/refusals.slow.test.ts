@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, fit as fitSystem, KMeans, LinearRegression, nn, optim, readRun, type TrainSpec } from '../../dist/index.js'
 import { perceptron, run, waveform } from '../systems/small-run.ts'
-import { slow } from '../slow.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-refusals-'))
 
@@ -92,7 +91,7 @@ describe('unknown and unusable options', () => {
   })
 })
 
-it('processor time is that of all threads together', slow, async () => {
+it('processor time is that of all threads together', async () => {
   const out = folder()
   const before = process.cpuUsage()
   const { summary, ranks } = await run({ system: 'bsp', workers: 3, until: { steps: 300 }, out })

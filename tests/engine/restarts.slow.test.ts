@@ -15,7 +15,7 @@ import {
   type TuttiError,
 } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept, slowSample } from '../slow.ts'
 import { header, linesOf, rowsOf } from '../stream/rows.ts'
 import { perceptron, waveform } from '../systems/small-run.ts'
 import { plainFedavg } from '../without-companion.ts'
@@ -50,7 +50,7 @@ afterEach(() => vi.unstubAllEnvs())
 
 const fabrics = hasMpi() ? (['threads', 'hybrid'] as const) : (['threads'] as const)
 
-it.each(fabrics)('continues without a run folder on %s, and leaves no trace of its checkpoints', slowExcept(0), async (fabric) => {
+it.each(fabrics)('continues without a run folder on %s, and leaves no trace of its checkpoints', releaseExcept(0), async (fabric) => {
   const scratch = useScratch()
   const types: string[] = []
   const whole = await train(base)
@@ -63,7 +63,7 @@ it.each(fabrics)('continues without a run folder on %s, and leaves no trace of i
   expect(readdirSync(scratch)).toEqual([])
 })
 
-it('keeps one record and the lock over losses before and after the first step', slow, async () => {
+it('keeps one record and the lock over losses before and after the first step', async () => {
   const out = folder()
   const onEvent = () => expect(existsSync(join(out, 'running.json'))).toBe(true)
   const run = await train({ ...base, out, faults: [crash(1, 0), crash(1, 0), crash(0, 30)], restarts: 9 }, { onEvent })
@@ -72,7 +72,7 @@ it('keeps one record and the lock over losses before and after the first step', 
   expect(scoresOf(run)).toEqual(scoresOf(await train(base)))
 })
 
-it('keeps and names its temporary checkpoint when it reaches its limit', slow, async () => {
+it('keeps and names its temporary checkpoint when it reaches its limit', async () => {
   const { message, details } = await failureOf(train({ ...base, faults: [crash(1, 20), crash(0, 25)], restarts: 1 }, quiet))
   onTestFinished(() => rmSync(details['dir'] as string, { recursive: true, force: true }))
   expect(message).toContain(`limit of 1 restart (to continue, set resume to ${details['dir']})`)
@@ -80,7 +80,7 @@ it('keeps and names its temporary checkpoint when it reaches its limit', slow, a
   expect(resumed.model.values).toEqual((await train(base)).model.values)
 })
 
-it('restarts from its own checkpoint, and not from the one that it resumed', slow, async () => {
+it('restarts from its own checkpoint, and not from the one that it resumed', async () => {
   const resume = folder()
   await train({ ...base, out: resume, until: { steps: 20 } })
   const run = await train({ ...base, resume, out: folder(), faults: [crash(1, 0), crash(1, 30)], restarts: 2 }, quiet)
@@ -88,14 +88,14 @@ it('restarts from its own checkpoint, and not from the one that it resumed', slo
   expect(scoresOf(run)).toEqual(scoresOf(await train(base)))
 })
 
-it('does not restart after an error, or after a fault without the option restarts', slow, async () => {
+it('does not restart after an error, or after a fault without the option restarts', async () => {
   const scratch = useScratch()
   for (const options of [{ faults: [crash(1, 20)] }, { faults: [{ ...crash(1, 20), kind: 'throw' as const }], restarts: 3 }])
     expect((await failureOf(train({ ...base, ...options }))).record.summary.restarts).toBeUndefined()
   expect(readdirSync(scratch)).toEqual([])
 })
 
-it('gives up by default if restarts reach no new step', slow, async () => {
+it('gives up by default if restarts reach no new step', async () => {
   useScratch()
   const environment = join(folder(), 'exits.mjs')
   const make = '() => ({ reset: () => process.exit(1), step() {} })'
@@ -104,7 +104,7 @@ it('gives up by default if restarts reach no new step', slow, async () => {
   expect(message).toMatch(/rank 0 lost.*3 restarts reached no new step/)
 })
 
-it('leaves a record and a checkpoint if it is interrupted during a restart', slow, async () => {
+it('leaves a record and a checkpoint if it is interrupted during a restart', async () => {
   const [out, stop] = [folder(), new AbortController()]
   const onEvent = ({ type }: RunEvent) => type === 'checkpoint' && stop.abort()
   const { code } = await failureOf(train({ ...base, out, faults: [crash(1, 30)], restarts: 1 }, { onEvent, signal: stop.signal }))
@@ -112,14 +112,14 @@ it('leaves a record and a checkpoint if it is interrupted during a restart', slo
   expect(readRun(out).summary).toMatchObject({ status: 'interrupted', checkpoint: join(out, 'checkpoint') })
 })
 
-it('restarts a classical system', slow, async () => {
+it('restarts a classical system', async () => {
   const spec = { system: 'km-lloyd', data: waveform, workers: 2, maxSteps: 20 }
   const [whole, run] = [await fitSystem(spec), await fitSystem({ ...spec, faults: [crash(0, 12)], restarts: 1 }, quiet)]
   expect(run.summary.restarts).toHaveLength(1)
   expect([run.state, run.ofRows, scoresOf(run)]).toEqual([whole.state, whole.ofRows, scoresOf(whole)])
 })
 
-it('restarts a pool that has lost its last worker, unless that worker threw', slow, async () => {
+it('restarts a pool that has lost its last worker, unless that worker threw', async () => {
   const spec = {
     model: perceptron,
     data: waveform,
@@ -135,7 +135,7 @@ it('restarts a pool that has lost its last worker, unless that worker threw', sl
   expect(record.summary.restarts).toBeUndefined()
 })
 
-it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', slow, async (kind) => {
+it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', slowSample(0), async (kind) => {
   const rows = rowsOf(13_000)
   const file = join(folder(), 'rows.csv')
   writeFileSync(file, header + linesOf(rows).trimEnd())
@@ -148,20 +148,24 @@ it.each(['an iterator', 'a file'])('predicts and learns each row of %s once', sl
   expect(await learn({ faults: [crash(0, 40), crash(1, 45)], restarts: 2 })).toEqual({ ...(await learn({})), restarts: 2 })
 })
 
-it.runIf(hasMpi())('grows and shrinks with its list of hosts, without using up its restarts', { ...slow, timeout: 120_000 }, async () => {
-  useScratch()
-  vi.stubEnv('TUTTI_HOSTS_POLL_MS', '30').stubEnv('TUTTI_HOSTS_STABLE_MS', '0')
-  const [hostsFrom, stop] = [join(folder(), 'hosts'), new AbortController()]
-  writeFileSync(hostsFrom, 'localhost:1\n')
-  const onEvent = (event: RunEvent): void => {
-    if (event.type === 'preflight') writeFileSync(hostsFrom, 'localhost:2\n')
-    if (event.type !== 'restarted') return
-    if (event.kind === 'grown') writeFileSync(hostsFrom, 'localhost:1\n')
-    else stop.abort()
-  }
-  const run = await train({ ...base, fabric: 'mpi', hostsFrom, restarts: 1, until: { steps: 1e7 } }, { onEvent, signal: stop.signal })
-  expect(run.summary.restarts).toMatchObject([
-    { kind: 'grown', workersBefore: 1, workers: 2, repeatedSteps: 0 },
-    { kind: 'shrunk', workersBefore: 2, workers: 1, repeatedSteps: 0 },
-  ])
-})
+it.runIf(hasMpi())(
+  'grows and shrinks with its list of hosts, without using up its restarts',
+  { ...release, timeout: 120_000 },
+  async () => {
+    useScratch()
+    vi.stubEnv('TUTTI_HOSTS_POLL_MS', '30').stubEnv('TUTTI_HOSTS_STABLE_MS', '0')
+    const [hostsFrom, stop] = [join(folder(), 'hosts'), new AbortController()]
+    writeFileSync(hostsFrom, 'localhost:1\n')
+    const onEvent = (event: RunEvent): void => {
+      if (event.type === 'preflight') writeFileSync(hostsFrom, 'localhost:2\n')
+      if (event.type !== 'restarted') return
+      if (event.kind === 'grown') writeFileSync(hostsFrom, 'localhost:1\n')
+      else stop.abort()
+    }
+    const run = await train({ ...base, fabric: 'mpi', hostsFrom, restarts: 1, until: { steps: 1e7 } }, { onEvent, signal: stop.signal })
+    expect(run.summary.restarts).toMatchObject([
+      { kind: 'grown', workersBefore: 1, workers: 2, repeatedSteps: 0 },
+      { kind: 'shrunk', workersBefore: 2, workers: 1, repeatedSteps: 0 },
+    ])
+  },
+)

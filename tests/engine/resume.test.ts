@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, readRun, type TrainSpec, train } from '../../dist/index.js'
 import { distance, perceptron, run, sameBits, waveform } from '../systems/small-run.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { slow, slowExcept, slowSample } from '../slow.ts'
 import { atEvaluation, stopEarly } from '../stop-early.ts'
 
 const optimizer = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
@@ -94,24 +94,28 @@ describe('stop and resume', () => {
     ['bsp', 2, {}],
     ['local', 2, {}],
     ['bsp', 2, { aggregate: 'parameter-server' }],
-  ] as const)('%s on %i: a language model resumes with the state between its batches', slow, async (system, workers, systemOptions) => {
-    const fabric = system === 'local' ? 'virtual' : 'threads'
-    const reader = {
-      ...spec,
-      model: languageModel,
-      data: runningText,
-      globalBatchSize: 6,
-      system,
-      workers,
-      systemOptions,
-      fabric,
-    } as const
-    const whole = await run(reader)
-    // The state starts at zero in each epoch, so the run must stop in the middle of one.
-    const out = await interrupted(reader, (step) => step % 64 > 0)
-    const resumed = await run({ ...reader, out, resume: out })
-    expect(sameBits(resumed, whole)).toBe(true)
-  })
+  ] as const)(
+    '%s on %i: a language model resumes with the state between its batches',
+    slowSample(0),
+    async (system, workers, systemOptions) => {
+      const fabric = system === 'local' ? 'virtual' : 'threads'
+      const reader = {
+        ...spec,
+        model: languageModel,
+        data: runningText,
+        globalBatchSize: 6,
+        system,
+        workers,
+        systemOptions,
+        fabric,
+      } as const
+      const whole = await run(reader)
+      // The state starts at zero in each epoch, so the run must stop in the middle of one.
+      const out = await interrupted(reader, (step) => step % 64 > 0)
+      const resumed = await run({ ...reader, out, resume: out })
+      expect(sameBits(resumed, whole)).toBe(true)
+    },
+  )
 
   it('a language model re-shards the state between its batches', slow, async () => {
     const reader = { ...spec, model: languageModel, data: runningText, globalBatchSize: 6, until: { steps: 60 } }

@@ -4,7 +4,6 @@ import { data, fit as learn, type FitSpec, nn, optim, train } from '../../dist/i
 import { hasMpi } from '../contracts/built.ts'
 import { resultOf } from './message-systems.ts'
 import { byColumns, ownSource, single, streaming } from './row-systems.ts'
-import { slowExcept } from '../slow.ts'
 import { defineRoleSystem } from 'tutti/systems'
 
 const options = { testRows: 0, dims: 3 }
@@ -14,7 +13,7 @@ const rowsOf = (start: number, end: number) => ({
   targets: [...long.target!.values.subarray(start, end)],
 })
 
-describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', slowExcept(0), (fabric) => {
+describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', (fabric) => {
   const given = async (spec: FitSpec) => resultOf(await learn({ fabric, workers: 2, ...spec }))
 
   it("rows: 'single' puts all rows on rank 0", async () => {

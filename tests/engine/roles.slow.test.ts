@@ -11,7 +11,6 @@ import collectives from './collectives-system.ts'
 import counting from './counting-system.ts'
 import { waveform } from '../systems/small-run.ts'
 import sums from './sums-system.ts'
-import { slow, slowExcept } from '../slow.ts'
 import { stopEarly } from '../stop-early.ts'
 
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
@@ -29,7 +28,7 @@ async function learn(spec: Spec): Promise<Record<string, number[]>> {
   return Object.fromEntries(Object.entries(state).map(([name, { values }]) => [name, Array.from(values)]))
 }
 
-describe.each(fabrics)('on %s', slowExcept(0), (fabric) => {
+describe.each(fabrics)('on %s', (fabric) => {
   it.each([2, 3])('all messages of %i workers arrive intact while they sum', async (workers) => {
     const { totals } = await learn({ system: letters, data: nothing, maxSteps: 1, fabric, workers })
     expect(totals).toEqual([lettersOf(workers), 0, 0])
@@ -92,7 +91,6 @@ describe('with a task pool', () => {
 
   it.each(['virtual', 'threads'] as const)(
     'automl-asha on %s has the same winner with any workers, and when one is lost',
-    slowExcept(0),
     async (fabric) => {
       const rows = data.take(
         waveform,
@@ -104,26 +102,22 @@ describe('with a task pool', () => {
     },
   )
 
-  it.each(['virtual', 'threads'] as const)(
-    'fl-fedavg on %s trains the same model on any hosts, and when one is lost',
-    slowExcept(0),
-    async (fabric) => {
-      const spec = {
-        model: nn.mlp([21, 8, 3]),
-        data: waveform,
-        system: 'fl-fedavg',
-        systemOptions: { clients: 6, epochs: 1 },
-        partition: { kind: 'byLabel' },
-        optimizer: optim.sgd({ learningRate: 0.1 }),
-        until: { steps: 3 },
-      } as const
-      const alone = await train({ ...spec, fabric: 'virtual' })
-      const spread = await train({ ...spec, fabric, workers: 3, faults })
-      expect(spread.final).toEqual(alone.final)
-      expect(spread.model.values).toEqual(alone.model.values)
-      expect((await spread.model.predict(waveform.test!)).shape).toEqual([200, 3])
-    },
-  )
+  it.each(['virtual', 'threads'] as const)('fl-fedavg on %s trains the same model on any hosts, and when one is lost', async (fabric) => {
+    const spec = {
+      model: nn.mlp([21, 8, 3]),
+      data: waveform,
+      system: 'fl-fedavg',
+      systemOptions: { clients: 6, epochs: 1 },
+      partition: { kind: 'byLabel' },
+      optimizer: optim.sgd({ learningRate: 0.1 }),
+      until: { steps: 3 },
+    } as const
+    const alone = await train({ ...spec, fabric: 'virtual' })
+    const spread = await train({ ...spec, fabric, workers: 3, faults })
+    expect(spread.final).toEqual(alone.final)
+    expect(spread.model.values).toEqual(alone.model.values)
+    expect((await spread.model.predict(waveform.test!)).shape).toEqual([200, 3])
+  })
 
   it('fl-fedavg that is stopped within a round keeps the model of its last complete round', async () => {
     const spec = {
@@ -177,7 +171,7 @@ describe('federated clients reject', () => {
   })
 })
 
-describe.each([true, false])('a custom system that finishes by itself (workers step together: %s)', slow, (together) => {
+describe.each([true, false])('a custom system that finishes by itself (workers step together: %s)', (together) => {
   const spec = { system: counting, systemOptions: { together }, data: nothing, workers: 2, fabric: 'virtual' } as const
 
   it('stays finished when resumed, in the same folder or another', async () => {
@@ -209,11 +203,11 @@ describe('a checkpoint of roles is rejected with one line', () => {
   const spec = { system: gossip, data: line, maxSteps: 2, workers: 2, fabric: 'virtual' } as const
 
   it.each([
-    ['with other options', { systemOptions: { rate: 0.5 } }, /was written by another system, or with other options/],
+    ['with other options', { systemOptions: { rate: 0.5 } }, /with the option rate = 0.9 — got 0.5/],
     ['with other data', { data: rings }, /^resume: the data has changed since .* was written/],
     ['with another seed', { seed: 2 }, /was written with seed 1 — got 2/],
     ['with another number of workers, if each has its own state', { workers: 3 }, /with workers 2 — got 3 .*use --workers 2/],
-  ])('%s', slowExcept(0), async (_, change, message) => {
+  ])('%s', async (_, change, message) => {
     const out = folder()
     await run({ ...spec, out })
     await expect(run({ ...spec, ...change, maxSteps: 4, resume: out })).rejects.toThrow(message)

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, optim, readRun, train, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { perceptron, run, sameBits, waveform } from '../systems/small-run.ts'
-import { slowExcept } from '../slow.ts'
 
 const evaluations = (of: TrainRun) => of.metrics.flatMap((row) => (row.kind === 'evaluation' ? [row] : []))
 
@@ -26,18 +25,14 @@ async function accuracyOf(model: TrainSpec['model'], on: TrainSpec['data']): Pro
 const tooFast = { optimizer: optim.sgd({ learningRate: 4, momentum: 0.9 }), until: { steps: 60 }, evaluateEvery: 3, keepBest: true }
 
 describe('validation rows', () => {
-  it.each(['solo', 'bsp', 'local', 'asp'])(
-    '%s: scores them during the run, and the test rows once, at its end',
-    slowExcept(0, 1),
-    async (system) => {
-      const result = await run({ system, workers: system === 'solo' ? 1 : 2, validation: 0.2, until: { steps: 24 }, evaluateEvery: 6 })
-      const rows = evaluations(result)
-      expect(rows.map(({ split }) => split)).toEqual(['validation', 'validation', 'validation', 'validation', 'test'])
-      expect(result.final.validationAccuracy).toBe(rows[3]?.metric)
-      expect(result.final.testAccuracy).toBe(rows[4]?.metric)
-      expect(result.final.testAccuracy).toBe(await accuracyOf(result.model, waveform.test as TrainSpec['data']))
-    },
-  )
+  it.each(['solo', 'bsp', 'local', 'asp'])('%s: scores them during the run, and the test rows once, at its end', async (system) => {
+    const result = await run({ system, workers: system === 'solo' ? 1 : 2, validation: 0.2, until: { steps: 24 }, evaluateEvery: 6 })
+    const rows = evaluations(result)
+    expect(rows.map(({ split }) => split)).toEqual(['validation', 'validation', 'validation', 'validation', 'test'])
+    expect(result.final.validationAccuracy).toBe(rows[3]?.metric)
+    expect(result.final.testAccuracy).toBe(rows[4]?.metric)
+    expect(result.final.testAccuracy).toBe(await accuracyOf(result.model, waveform.test as TrainSpec['data']))
+  })
 
   it('a dataset without test rows has only a validation score', async () => {
     const [x, y] = [waveform.features.values.slice(), waveform.target?.values.slice() as Int32Array]
@@ -50,7 +45,7 @@ describe('validation rows', () => {
 })
 
 describe('keepBest', () => {
-  it.each(['solo', 'bsp', 'local', 'asp'])('%s: gives the model that scored best', slowExcept(0, 1), async (system) => {
+  it.each(['solo', 'bsp', 'local', 'asp'])('%s: gives the model that scored best', async (system) => {
     const result = await run({ ...tooFast, system, workers: system === 'solo' ? 1 : 2, validation: 0.25 })
     const rows = evaluations(result).filter(({ split }) => split === 'validation')
     const highest = Math.max(...rows.map(({ metric }) => metric))

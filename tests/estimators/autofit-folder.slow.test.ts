@@ -6,12 +6,11 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { autofit, data, readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
-import { slow } from '../slow.ts'
 
 const customers = fileURLToPath(new URL('../../examples/customers.csv', import.meta.url))
 const table = await data.readCsv(customers, { target: 'stays' })
 const folder = (): string => join(mkdtempSync(join(tmpdir(), 'tutti-autofit-')), 'run')
-const long = { ...slow, timeout: 240_000 }
+const long = { timeout: 240_000 }
 const search = { estimators: ['logistic-regression', 'decision-tree'], trials: 2, workers: 1 }
 const bytes = (...path: string[]): string => readFileSync(join(...path), 'base64')
 const earlierIn = (out: string): string => join(out, 'earlier', readdirSync(join(out, 'earlier'))[0]!)
@@ -77,7 +76,7 @@ describe('the folder of autofit', () => {
     expect(existsSync(join(out, 'model.onnx'))).toBe(false)
   })
 
-  it('keeps a model that belongs to no record, unless overwrite is set', slow, async () => {
+  it('keeps a model that belongs to no record, unless overwrite is set', async () => {
     const [kept, replaced] = [folder(), folder()]
     for (const out of [kept, replaced]) {
       mkdirSync(out)
@@ -107,7 +106,7 @@ describe('the folder of autofit', () => {
     expect(bytes(earlierIn(out), 'model.safetensors')).toBe(bytes(whole, 'model.safetensors'))
   })
 
-  it('resumes one estimator after its first fit, but only with the same options', slow, async () => {
+  it('resumes one estimator after its first fit, but only with the same options', async () => {
     const [out, stop] = [folder(), new AbortController()]
     let fits = 0
     const onEvent = ({ type }: { type: string }): void =>

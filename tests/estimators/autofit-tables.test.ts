@@ -7,7 +7,7 @@ import { autofit, crossValidate, data, GridSearchCV, KFold, loadEstimator, OnnxM
 import { rng } from '../../src/base/rng.ts'
 import { tutti } from '../cli/run-command.ts'
 import { hasMpi } from '../contracts/built.ts'
-import { slow } from '../slow.ts'
+import { release, slow } from '../slow.ts'
 
 const path = (name: string): string => join(mkdtempSync(join(tmpdir(), 'tutti-tables-')), name)
 const long = { ...slow, timeout: 240_000 }
@@ -63,7 +63,7 @@ describe('the preprocessing of a search', () => {
     expect(importances.map(({ column }) => column).sort()).toEqual(Object.keys(rows[0]!).sort())
   })
 
-  it.for(['threads', 'mpi'] as const)('sees dates and declared kinds on %s', long, async (fabric, { skip }) => {
+  it.for(['threads', 'mpi'] as const)('sees dates and declared kinds on %s', { ...long, ...release }, async (fabric, { skip }) => {
     skip(fabric === 'mpi' && !hasMpi())
     const { table } = await orders()
     const [model, cv] = [new Pipeline(['auto', new Ridge()]), new KFold({ nSplits: 2 })]

@@ -5,10 +5,10 @@ import { describe, expect, it } from 'vitest'
 import { type AutofitOptions, type AutofitResult, autofit, data, loadEstimator, OnnxModel } from '../../dist/index.js'
 import { rng } from '../../src/base/rng.ts'
 import { hasMpi } from '../contracts/built.ts'
-import { slow } from '../slow.ts'
+import { release, slowSample } from '../slow.ts'
 
 const folder = (): string => mkdtempSync(join(tmpdir(), 'tutti-autofit-'))
-const long = { ...slow, timeout: 240_000 }
+const long = { timeout: 240_000 }
 
 /** The amount has a linear part and a step, so that a linear model and trees each miss something. `noise` has no effect. */
 function customers(count: number, seed = 1) {
@@ -85,7 +85,7 @@ describe('autofit', () => {
     expect(Array.from(await exported.predictProba(fresh))).toEqual(shares.map((share) => expect.closeTo(share, 3)))
   })
 
-  it('is repeatable with a number of trials, and tuning beats the default', long, async () => {
+  it('is repeatable with a number of trials, and tuning beats the default', { ...long, ...release }, async () => {
     const options = { estimators: ['svm'], trials: 12, workers: 1, ensemble: false }
     const [one, other] = [await autofit(ofValues(100), options), await autofit(ofValues(100), options)]
     expect(scores(one)).toEqual(scores(other))
@@ -94,15 +94,19 @@ describe('autofit', () => {
     expect(one.leaderboard.length - 1).toBeLessThan(one.tried)
   })
 
-  it.for(['virtual', 'threads', 'mpi', 'hybrid'] as const)('gives each model the same score on %s', long, async (fabric, { skip }) => {
-    skip((fabric === 'mpi' || fabric === 'hybrid') && !hasMpi())
-    const options = { ...few, trials: 2 }
-    expect(scores(await autofit(ofValues(), { ...options, fabric, workers: fabric === 'mpi' || fabric === 'hybrid' ? 2 : 4 }))).toEqual(
-      scores(await alone(2)),
-    )
-  })
+  it.for(['virtual', 'threads', 'mpi', 'hybrid'] as const)(
+    'gives each model the same score on %s',
+    { ...long, ...slowSample(0) },
+    async (fabric, { skip }) => {
+      skip((fabric === 'mpi' || fabric === 'hybrid') && !hasMpi())
+      const options = { ...few, trials: 2 }
+      expect(scores(await autofit(ofValues(), { ...options, fabric, workers: fabric === 'mpi' || fabric === 'hybrid' ? 2 : 4 }))).toEqual(
+        scores(await alone(2)),
+      )
+    },
+  )
 
-  it('gives each of the three best kinds a fifth of the weight on few rows, but not on more', long, async () => {
+  it('gives each of the three best kinds a fifth of the weight on few rows, but not on more', { ...long, ...release }, async () => {
     const options = { estimators: ['ridge', 'lasso', 'elastic-net', 'linear-regression', 'sgd'], trials: 5, workers: 1 }
     const heavy = async (rows: number): Promise<number> =>
       (await autofit(ofValues(rows), options)).leaderboard.filter(({ weight = 0 }) => weight >= 0.2).length
@@ -117,24 +121,28 @@ describe('autofit', () => {
     expect(scores(best)).toEqual(scores(await alone(2)))
   })
 
-  it.each([{ trials: 8 }, { trials: 8, minutes: 100 }])('resumes after an abort, also with other workers: %j', long, async (limits) => {
-    const [out, stop] = [folder(), new AbortController()]
-    const options = { ...few, ...limits, out }
-    let before = 0
-    const onProgress = ({ fits }: { fits: number }): void => {
-      before = fits
-      if (fits >= 25) stop.abort(new Error('enough'))
-    }
-    await expect(autofit(ofValues(), { ...options, signal: stop.signal, onProgress })).rejects.toThrow('enough')
-    const best = await autofit(ofValues(), { ...options, resume: out, workers: 2 })
-    expect(best.tried).toBe(8)
-    expect(best.run.summary.steps).toBeGreaterThan(before)
-    expect(best.leaderboard.find(({ name, kind }) => name === 'decision-tree' && kind === 'default')!.score).toBe(
-      (await alone(4)).leaderboard.find(({ name }) => name === 'decision-tree')!.score,
-    )
-  })
+  it.each([{ trials: 8 }, { trials: 8, minutes: 100 }])(
+    'resumes after an abort, also with other workers: %j',
+    { ...long, ...slowSample(0) },
+    async (limits) => {
+      const [out, stop] = [folder(), new AbortController()]
+      const options = { ...few, ...limits, out }
+      let before = 0
+      const onProgress = ({ fits }: { fits: number }): void => {
+        before = fits
+        if (fits >= 25) stop.abort(new Error('enough'))
+      }
+      await expect(autofit(ofValues(), { ...options, signal: stop.signal, onProgress })).rejects.toThrow('enough')
+      const best = await autofit(ofValues(), { ...options, resume: out, workers: 2 })
+      expect(best.tried).toBe(8)
+      expect(best.run.summary.steps).toBeGreaterThan(before)
+      expect(best.leaderboard.find(({ name, kind }) => name === 'decision-tree' && kind === 'default')!.score).toBe(
+        (await alone(4)).leaderboard.find(({ name }) => name === 'decision-tree')!.score,
+      )
+    },
+  )
 
-  it('gives the same result after several resumes with one worker', long, async () => {
+  it('gives the same result after several resumes with one worker', { ...long, ...release }, async () => {
     const out = folder()
     const options = { ...few, trials: 5, out }
     for (const last of [12, 25]) {

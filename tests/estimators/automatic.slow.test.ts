@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { describe, expect, it } from 'vitest'
 import * as tutti from '../../dist/index.js'
-import { slow, slowExcept } from '../slow.ts'
 import { asFirstRecord } from '../first-record.ts'
 
 const { data, nn, optim, Pipeline } = tutti
@@ -65,7 +64,7 @@ describe('a pipeline', () => {
     ['Ridge', 'float64', tutti.Ridge],
     ['HistGradientBoostingRegressor', 'float32', tutti.HistGradientBoostingRegressor],
     ['LinearRegression', 'float64', tutti.LinearRegression],
-  ] as const)('with %s predicts later %s rows, also after saving', slowExcept(0), async (_, dtype, Model) => {
+  ] as const)('with %s predicts later %s rows, also after saving', async (_, dtype, Model) => {
     const model = await new Pipeline(['auto', new Model()]).fit(tableOf(earlier, dtype))
     expect(model.score(tableOf(later, dtype))).toBeGreaterThan(0.9)
     model.save(join(folder, 'model.safetensors'))
@@ -83,13 +82,13 @@ describe('a pipeline', () => {
     expect(namesOf(await new Pipeline(['auto', new tutti.Ridge()]).fit(tableOf(rows)))).toEqual(['telling', 'random', 'telling_missing'])
   })
 
-  it('lets boosting split a set of categories at once', slow, async () => {
+  it('lets boosting split a set of categories at once', async () => {
     const rows = tableOf(orders.map(({ shop_id }, i) => ({ x: i % 7, town: `t${shop_id % 10}`, cost: shop_id % 2 })))
     const stump = new tutti.HistGradientBoostingRegressor({ maxIter: 1, maxDepth: 1, learningRate: 1 })
     expect((await new Pipeline(['auto', stump]).fit(rows)).score(rows)).toBeGreaterThan(0.99)
   })
 
-  it('needs no target, and stays narrow with many classes', slow, async () => {
+  it('needs no target, and stays narrow with many classes', async () => {
     const rows = earlier.map(({ cost: _, ...row }) => row)
     const clusters = await new Pipeline(['auto', new tutti.KMeans({ k: 2 })]).fit(tableOf(earlier))
     expect(namesOf(clusters)).toEqual(namesOf(await clusters.clone().fit(rows)))
@@ -97,7 +96,7 @@ describe('a pipeline', () => {
     expect(namesOf(await new Pipeline(['auto', new tutti.DummyClassifier()]).fit(rows, shops)).length).toBeLessThan(60)
   })
 
-  it('keeps one column each for options that list the columns', slow, async () => {
+  it('keeps one column each for options that list the columns', async () => {
     const boosting = new tutti.HistGradientBoostingRegressor({ maxIter: 1, monotonicCst: [0, 0, 0, 0, 0, 0] })
     expect(namesOf(await new Pipeline(['auto', boosting]).fit(tableOf(earlier)))).toHaveLength(6)
   })
@@ -109,18 +108,18 @@ describe('a network', () => {
   const dated = tableOf(earlier.map(({ placed, size, cost }) => ({ placed, size, cost })))
   const legacyNames = ['placed', 'size_L', 'size_M', 'size_S']
 
-  it('takes raw rows in ONNX', slow, async () => {
+  it('takes raw rows in ONNX', async () => {
     await using trained = (await tutti.train({ ...spec, model, data: tableOf(earlier) })).model
     expect(trained.preparation!.getFeatureNamesOut()).toEqual(expect.arrayContaining(['sent_since_placed', 'ticked_missing']))
     await expectSameInOnnx(trained, 'float32')
   })
 
-  it.each([model(4), () => model(4)])('with a fixed number of inputs keeps the columns of 0.3.0', slow, async (fixed) => {
+  it.each([model(4), () => model(4)])('with a fixed number of inputs keeps the columns of 0.3.0', async (fixed) => {
     const run = await tutti.train({ ...spec, model: fixed, data: dated })
     expect(run.model.preparation!.getFeatureNamesOut()).toEqual(legacyNames)
   })
 
-  it('resumes a run without a version of its preprocessing twice', slow, async () => {
+  it('resumes a run without a version of its preprocessing twice', async () => {
     const out = join(folder, 'run')
     await tutti.train({ ...spec, model: model(4), data: dated, out })
     asFirstRecord(out)
@@ -131,7 +130,7 @@ describe('a network', () => {
   })
 })
 
-it('a stream learns from hours, durations, gaps and words, and so does its saved model', slow, async () => {
+it('a stream learns from hours, durations, gaps and words, and so does its saved model', async () => {
   const rows = orders.map(({ shop_id, ...row }) => ({ ...row, cost: row.cost - 10 * (shop_id % 2) }))
   const { model } = await tutti.stream({ source: rows.slice(0, 1900), target: 'cost', task: 'values' })
   model.save(join(folder, 'stream.safetensors'))

@@ -16,7 +16,6 @@ import { data } from '../../dist/index.js'
 import { rng } from '../../dist/base/rng.js'
 import { conform } from './conformance.ts'
 import { withWarnings } from './with-warnings.ts'
-import { slow } from '../slow.ts'
 
 const alike = {
   subsample: 'scikit-learn samples other rows',
@@ -131,7 +130,7 @@ describe('regression losses', () => {
   const apart = (answers: Float64Array, from = truth): number =>
     answers.reduce((sum, answer, i) => sum + Math.abs(answer - from[i]!), 0) / rows
 
-  it.each([0.1, 0.5, 0.9])('learn the quantile %s, on any number of workers', slow, async (q) => {
+  it.each([0.1, 0.5, 0.9])('learn the quantile %s, on any number of workers', async (q) => {
     const models = [
       new GradientBoostingRegressor({ loss: 'quantile', alpha: q, nEstimators: 30, learningRate: 0.3 }),
       new HistGradientBoostingRegressor({ loss: 'quantile', quantile: q, maxIter: 30, learningRate: 0.3 }),
@@ -144,7 +143,7 @@ describe('regression losses', () => {
   })
 
   // Gradients of equal size give equally good splits, and all workers must choose the same one.
-  it('break ties between splits in the same way on any number of workers', slow, async () => {
+  it('break ties between splits in the same way on any number of workers', async () => {
     const [random, other] = [rng(5, 1), rng(9, 1)]
     const table = Array.from({ length: 3000 }, () => [4 * random.uniform(), random.uniform(), 10 * random.uniform()])
     const values = table.map(([a = 0, b = 0]) => Math.exp(0.5 * a - 1 + b) * other.uniform())
@@ -179,7 +178,7 @@ describe('regression losses', () => {
     expect((await sizeOf(0.3)) / (await sizeOf(1))).toBeGreaterThan(0.8)
   })
 
-  it('poisson learns weighted counts, and rejects invalid ones', slow, async () => {
+  it('poisson learns weighted counts, and rejects invalid ones', async () => {
     const counts = truth.map((value, i) => Math.round(Math.exp(value / 2) * (1 + noise(i))))
     const model = await new HistGradientBoostingRegressor({ loss: 'poisson' }).fit(x, counts)
     const answers = model.predict(x)

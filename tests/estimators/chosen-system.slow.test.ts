@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest'
 import { data, ElasticNet, FuzzyCMeans, KMeans, Lasso, LinearRegression, LinearSVC, LogisticRegression } from '../../dist/index.js'
 import { Ridge, SGDClassifier, SGDRegressor, SVC, TruncatedSVD } from '../../dist/index.js'
-import { slowExcept } from '../slow.ts'
 
 const two = await data.load('twonorm', { rows: 100, testRows: 0, dims: 4 })
 const line = await data.load('linear', { rows: 100, testRows: 0, dims: 4 })
@@ -47,7 +46,7 @@ it.each([
   ['lin-ols', new ElasticNet({ alpha: 0.5, l1Ratio: 0 }), ridge, 1e-6],
   ['lin-newton', new SGDRegressor({ alpha: 0.5, tol: 1e-8 }), ridge, 1e-6],
   ['lin-sgd', ridge, ridge, 0.05],
-] as const)('%s minimises the objective of the estimator, case %#', slowExcept(0), async (system, model, same, atMost) => {
+] as const)('%s minimises the objective of the estimator, case %#', async (system, model, same, atMost) => {
   const [{ coef_: own }, { coef_: expected }] = [await model.clone().fit(line, by(system)), await same.clone().fit(line)]
   expect(Math.max(...own.map((value, at) => Math.abs(value - expected[at]!)))).toBeLessThan(atMost)
 })

@@ -4,7 +4,6 @@ import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { describe, expect, it } from 'vitest'
 import { AgglomerativeClustering, DBSCAN, GaussianMixture, KMeans, LinearRegression, Pipeline } from '../../dist/estimators/index.js'
 import { data } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 
 type Name = 'x' | 'counts' | 'scattered'
 type Learned = Record<'weights' | 'means' | 'covariances' | 'precisions', number[]> & Record<'score' | 'bic' | 'aic', number>
@@ -62,7 +61,7 @@ describe('DBSCAN', () => {
     expect(new Set(narrow.predict(x)).size).toBeGreaterThan(1)
   })
 
-  it('connects 100,000 rows that are all neighbours, whose pairs would need 40 GB', slow, async () => {
+  it('connects 100,000 rows that are all neighbours, whose pairs would need 40 GB', async () => {
     expect(new Set(await new DBSCAN({ eps: 2 }).fitPredict(scattered(100_000), { workers: 2 }))).toEqual(new Set([0]))
   })
 
@@ -79,7 +78,7 @@ describe('AgglomerativeClustering', () => {
     expectNear(model.distances_.slice(-expected.distances.length), expected.distances, 1e-8)
   })
 
-  it.each(['single', 'average', 'ward'] as const)('breaks ties in the same way on three workers: %s', slow, async (linkage) => {
+  it.each(['single', 'average', 'ward'] as const)('breaks ties in the same way on three workers: %s', async (linkage) => {
     const rows = scattered(linkage === 'ward' ? 2100 : 300).map((row) => row.map((value) => Math.floor(30 * value)))
     const [one, many] = await Promise.all([virtual, three].map((how) => new AgglomerativeClustering({ linkage }).fit(rows, how)))
     expect(many!.children_).toEqual(one!.children_)
@@ -111,18 +110,14 @@ describe('GaussianMixture', () => {
     expectNear(again.covariances_, model.covariances_, 0.12)
   })
 
-  it.each(['kmeans', 'k-means++', 'random', 'random_from_data'] as const)(
-    'starts by %s, whatever the workers',
-    slow,
-    async (initParams) => {
-      const make = (options: object) => new GaussianMixture({ ...converged, covarianceType: 'diag', initParams, ...options })
-      expect((await make({ nInit: 3, tol: 1e-6 }).fit(x, virtual)).score(x)).toBeCloseTo(golden.mixtures[2]!.score, 3)
-      const [one, many] = await Promise.all([virtual, three].map((how) => make({ maxIter: 2, tol: 0 }).fit(x, how)))
-      expectNear(many!.means_, one!.means_, 1e-9)
-    },
-  )
+  it.each(['kmeans', 'k-means++', 'random', 'random_from_data'] as const)('starts by %s, whatever the workers', async (initParams) => {
+    const make = (options: object) => new GaussianMixture({ ...converged, covarianceType: 'diag', initParams, ...options })
+    expect((await make({ nInit: 3, tol: 1e-6 }).fit(x, virtual)).score(x)).toBeCloseTo(golden.mixtures[2]!.score, 3)
+    const [one, many] = await Promise.all([virtual, three].map((how) => make({ maxIter: 2, tol: 0 }).fit(x, how)))
+    expectNear(many!.means_, one!.means_, 1e-9)
+  })
 
-  it('keeps the best of nInit runs', slow, async () => {
+  it('keeps the best of nInit runs', async () => {
     const boundOf = async (options: object) => (await new GaussianMixture({ nComponents: 6, ...options }).fit(x, virtual)).lowerBound_
     const bounds = await Promise.all([1, 2, 3].map((seed) => boundOf({ seed })))
     expect(new Set(bounds).size).toBe(3)

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest'
 import { data, LabelPropagation, LabelSpreading, LinearSVC, LogisticRegression } from '../../dist/index.js'
 import { rng } from '../../src/base/rng.ts'
 import { hasData } from '../has-data.ts'
-import { slow } from '../slow.ts'
 import { withWarnings } from './with-warnings.ts'
 
 const random = rng(3)
@@ -46,7 +45,7 @@ it('shortens a first step that is far too long', async () => {
   expect(coef_[0] * 1e6).toBeCloseTo(1, 2)
 })
 
-it.runIf(await hasData('a9a'))('reaches the optimum of an L1 penalty on dependent one-hot columns', slow, async () => {
+it.runIf(await hasData('a9a'))('reaches the optimum of an L1 penalty on dependent one-hot columns', async () => {
   const { run_ } = await new LogisticRegression({ penalty: 'l1' }).fit(await data.load('a9a'))
   expect(run_!.summary.finalMetric).toBeCloseTo(0.32425, 4)
 })

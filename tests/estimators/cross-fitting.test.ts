@@ -14,7 +14,7 @@ import {
   TimeSeriesSplit,
 } from '../../dist/index.js'
 import { u } from '../../src/base/rng.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept, slow } from '../slow.ts'
 
 /** The shop decides the sales. Each guest has one row, so an encoding that leaks would copy the target. */
 const rows = Array.from({ length: 3000 }, (_, row) => ({ shop: `shop ${row % 30}`, guest: `guest ${Math.floor(1e9 * u(1, 1, row, 0))}` }))
@@ -39,7 +39,7 @@ it('automatic preprocessing gives a category with one row the same mean in train
   for (const value of model.predict([...customers.slice(0, 140), { customer: 'guest999' }])) expect(Math.abs(value - 20)).toBeLessThan(15)
 })
 
-it('workers get cross-fitted rows from the disk, and cross-fit in their folds', slow, async () => {
+it('workers get cross-fitted rows from the disk, and cross-fit in their folds', release, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
   onTestFinished(() => {
     vi.unstubAllEnvs()
@@ -61,7 +61,7 @@ it('workers get cross-fitted rows from the disk, and cross-fit in their folds', 
 it.for([
   { fabric: 'threads', split: 'by:region' },
   { fabric: 'mpi', split: 'random' },
-] as const)('the preprocessing of a large table does not depend on its workers: %j', slowExcept(0), async ({ fabric, split }) => {
+] as const)('the preprocessing of a large table does not depend on its workers: %j', releaseExcept(0), async ({ fabric, split }) => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-cross-fitting-'))
   onTestFinished(() => {
     vi.unstubAllEnvs()

@@ -7,7 +7,6 @@ import * as e from '../../dist/estimators/index.js'
 import { data } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { runCommand } from '../cli/start-command.ts'
-import { slow } from '../slow.ts'
 
 const how = { fabric: 'virtual' } as const
 const folder = mkdtempSync(join(tmpdir(), 'tutti-ensemble-'))
@@ -140,7 +139,7 @@ it('a calibrated pipeline learns from texts', async () => {
   expect(() => model.toOnnx()).toThrow(/vectorises text cannot be written as ONNX/)
 })
 
-it('tutti predict reads both files of an ensemble', slow, async () => {
+it('tutti predict reads both files of an ensemble', async () => {
   const file = join(folder, 'rows.csv')
   writeFileSync(file, ['job,age,hours', ...records.map(({ age, hours, job }) => `${job ?? ''},${age ?? ''},${hours}`)].join('\n'))
   for (const model of [await ofParts(tables.three, classifiers()), await ofPipelines().fit(tables.three, how)]) {
@@ -153,7 +152,7 @@ it('tutti predict reads both files of an ensemble', slow, async () => {
   }
 })
 
-it('an ensemble does not need a column that no member uses', slow, async () => {
+it('an ensemble does not need a column that no member uses', async () => {
   const rows = records.map((row, i) => ({ id: `C${i}`, ...row, label: amounts[i]! > 70 ? 'high' : 'low' }))
   const members = { linear: new e.LogisticRegression(), tree: new e.DecisionTreeClassifier({ maxDepth: 2 }) }
   const estimators = Object.entries(members).map(([name, last]) => [name, new e.Pipeline(['auto', last])] as const)

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import * as e from '../../dist/estimators/index.js'
 import { KFold, StratifiedKFold } from '../../dist/index.js'
 import { conform } from './conformance.ts'
+import { slowSample } from '../slow.ts'
 
 const read = (name: string) => JSON.parse(readFileSync(new URL(`../golden/estimators/${name}.json`, import.meta.url), 'utf8'))
 const rows = read('rows') as { x: number[][]; classes: number[]; two: number[]; values: number[] }
@@ -86,7 +87,7 @@ describe.each(['two', 'classes'] as const)('with the target %s', (target) => {
     nested: new e.StackingClassifier({ estimators: [['vote', new e.VotingClassifier({ estimators: members })]], cv: 2 }),
   }
 
-  it.each(Object.entries(models))('%s has the same probabilities and classes in both kinds of file', async (_, given) => {
+  it.each(Object.entries(models))('%s has the same probabilities and classes in both kinds of file', slowSample(0), async (_, given) => {
     const model = await (given.clone() as e.SVC).fit(rows.x, rows[target], how)
     model.save(path)
     const graph = e.OnnxModel.read(path)

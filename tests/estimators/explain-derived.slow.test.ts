@@ -1,7 +1,7 @@
 /** Explanations name the user's columns, whatever automatic preprocessing derives from them. */
 import { expect, it } from 'vitest'
 import { autofit, data } from '../../dist/index.js'
-import { slow } from '../slow.ts'
+import { slowSample } from '../slow.ts'
 
 const time = (days: number, hours = 0): string => new Date(Date.UTC(2023, 0, 1 + days, hours)).toISOString()
 const records = Array.from({ length: 300 }, (_, row) => ({
@@ -21,7 +21,7 @@ it.each([
   ['shapley', { estimator: 'logistic-regression' }],
   ['linear', { estimators: ['logistic-regression'], trials: 1, ensemble: false }],
   ['treeshap', { estimators: ['hist-gradient-boosting'], trials: 1, ensemble: false }],
-] as const)('%s adds up for %j', slow, async (method, options) => {
+] as const)('%s adds up for %j', slowSample(0), async (method, options) => {
   const fitted = await autofit(table, { ...options, workers: 1, refit: false })
   const { rows, unit } = await fitted.explain(data.take(table, 3), { method, maxEvaluations: 500 })
   for (const [row, { base, prediction, probability, contributions }] of rows.entries()) {

@@ -40,7 +40,7 @@ import {
 } from '../../dist/index.js'
 import { rng } from '../../dist/base/rng.js'
 import { hasMpi } from '../contracts/built.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { slow } from '../slow.ts'
 
 type Row = Record<string, number | string | null | Date>
 
@@ -161,7 +161,7 @@ describe('approximate methods', () => {
     for (const { gap } of found.rows) expect(Math.abs(gap!)).toBeLessThan(0.01)
   })
 
-  it('integrated gradients of images are 0 for pixels that equal the background', slow, async () => {
+  it('integrated gradients of images are 0 for pixels that equal the background', async () => {
     const pixels = Uint8Array.from({ length: 32 * 36 }, (_, at) => (at % 36 < 6 ? 0 : random.integer(256)))
     const images = data.fromArrays({
       features: pixels,
@@ -202,7 +202,7 @@ it.each([
   ['shapley', 'score', new SVC(), left],
   ['shapley', 'score', new IsolationForest({ nEstimators: 5 }), undefined],
   ['shapley', 'vote', new KMeans({ k: 3 }), undefined],
-] as const)('chooses %s in the unit %s, and adds up (%#)', slowExcept(3, 4, 7, 9), async (method, unit, last, y) => {
+] as const)('chooses %s in the unit %s, and adds up (%#)', async (method, unit, last, y) => {
   const model = await fitted(last, y)
   const found = await explain(model, rows, { background, maxEvaluations: 400 })
   expect(found).toMatchObject({ method, unit })
@@ -240,7 +240,7 @@ it('explains an ensemble of regressors in the unit of the target, and measures i
   expect((await permutationImportance(model, table, { fabric: 'virtual', workers: 2 }))[0]!.importance).toBeCloseTo(alone!.importance, 10)
 })
 
-it('samples if a step mixes the columns, and for an ONNX file', slow, async () => {
+it('samples if a step mixes the columns, and for an ONNX file', async () => {
   const mixed = await new Pipeline(['auto', new PCA({ nComponents: 3 }), new LinearRegression()]).fit(people, spent)
   expect((await explain(mixed, rows, { background })).method).toBe('shapley')
   await expect(explain(mixed, rows, { background, method: 'linear' })).rejects.toThrow('does not suit this model — expected shapley')

@@ -26,7 +26,6 @@ import {
   train,
 } from '../../dist/index.js'
 import golden from '../golden/more-preparation.json' with { type: 'json' }
-import { slow, slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const folder = tempFolder('feature-selection')
@@ -45,7 +44,7 @@ function expectClose(found: ArrayLike<number>, expected: ArrayLike<number>): voi
 
 describe('RFE', () => {
   const inner = { DecisionTreeRegressor, LogisticRegression, Ridge }
-  it.each(eliminated)('matches scikit-learn: $estimator.kind $options', slowExcept(1), async ({ estimator, options, y, ...expected }) => {
+  it.each(eliminated)('matches scikit-learn: $estimator.kind $options', async ({ estimator, options, y, ...expected }) => {
     const selector = await new RFE({
       estimator: new inner[estimator.kind as 'Ridge'](estimator.options as object),
       ...(options as object),
@@ -57,7 +56,7 @@ describe('RFE', () => {
     expect('predictProba' in selector).toBe(estimator.kind === 'LogisticRegression')
   })
 
-  it('keeps the names and categories of the columns, and reads new rows by name', slow, async () => {
+  it('keeps the names and categories of the columns, and reads new rows by name', async () => {
     const rows = records.map(({ a, c, job }, row) => ({ a, job, c, kind: job === 'cook' && row % 10 !== 0 ? 'yes' : 'no' }))
     const estimator = new RandomForestClassifier({ nEstimators: 10 })
     const selector = await new RFE({ estimator, nFeaturesToSelect: 1 }).fit(data.fromRecords(rows, { target: 'kind' }))
@@ -86,7 +85,7 @@ describe('a pipeline', () => {
     ['RFE as a step', new Pipeline(['auto', eliminating(), new Ridge()]), records, values],
     ['RFE as the last step', new Pipeline(['auto', eliminating()]), records, values],
     ['RFE of a classifier', new Pipeline(['auto', new RFE({ estimator: new LogisticRegression(), step: 3 })]), table, undefined],
-  ] as const)('with %s predicts the same from a saved file and from ONNX', slowExcept(0), async (name, given, x, y) => {
+  ] as const)('with %s predicts the same from a saved file and from ONNX', async (name, given, x, y) => {
     const model = await (given as Pipeline).fit(x, y)
     const expected = await model.predict(x)
     expect(model.score(x, y)).toBeGreaterThan(0.6)
@@ -96,7 +95,7 @@ describe('a pipeline', () => {
     expectClose(await OnnxModel.read(`${path}.onnx`).predict(x as never), expected)
   })
 
-  it('with KNNImputer is saved, but not as ONNX', slow, async () => {
+  it('with KNNImputer is saved, but not as ONNX', async () => {
     const x = records.map(({ job: _, ...row }) => row)
     const model = await new Pipeline([new RobustScaler(), new KNNImputer(), new Ridge()]).fit(x, values)
     model.save(join(folder, 'imputer.safetensors'))
@@ -104,7 +103,7 @@ describe('a pipeline', () => {
     expect(() => model.toOnnx()).toThrow('KNNImputer: cannot be written as ONNX')
   })
 
-  it('selects within each fold, so pure noise scores like chance', slow, async () => {
+  it('selects within each fold, so pure noise scores like chance', async () => {
     const { features } = await data.load('linear', { rows: 100, dims: 1000 })
     const noise = data.fromArrays({ features: features.values, target: Int32Array.from({ length: 100 }, (_, row) => row % 2) })
     const meanScore = async (model: Pipeline | LogisticRegression, rows: typeof noise) =>
@@ -116,7 +115,7 @@ describe('a pipeline', () => {
 })
 
 describe('train', () => {
-  it('fits a selector as prepare, and the model takes raw rows', slow, async () => {
+  it('fits a selector as prepare, and the model takes raw rows', async () => {
     const rows = data.fromArrays({ features: numbers, target: Int32Array.from(labels) })
     const model = (inputs: number, outputs: number) => nn.mlp([inputs, outputs])
     const run = await train({

@@ -3,14 +3,13 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, loadEstimator, LogisticRegression, metrics, MLPClassifier, MLPRegressor, Pipeline } from '../../dist/index.js'
 import { hasData } from '../has-data.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const waveform = await data.load('waveform-21', { rows: 400, testRows: 300 })
 const folder = tempFolder('federated-fit')
 const how = { system: 'fl-fedavg', systemOptions: { clients: 4, share: 1, epochs: 2 }, fabric: 'virtual' } as const
 
-describe('a federated fit', slow, () => {
+describe('a federated fit', () => {
   it.each([
     ['fl-fedavg', new LogisticRegression({ maxIter: 10 })],
     ['fl-secagg', new MLPClassifier({ hiddenLayerSizes: 8, batchSize: 20, learningRateInit: 0.01, maxIter: 10 })],
@@ -51,7 +50,6 @@ describe('a federated fit', slow, () => {
 
 it.skipIf(!(await hasData('bank-marketing')))(
   'four banks with securely aggregated updates rank customers like a central model',
-  slow,
   async () => {
     const [rows, test] = data.split(await data.load('bank-marketing'), { test: 0.2, seed: 1 })
     const areaOf = async (options: object): Promise<number> => {
@@ -70,7 +68,7 @@ it.skipIf(!(await hasData('bank-marketing')))(
   },
 )
 
-it.skipIf(!(await hasData('breast-cancer')))('hundreds of patients with one row each train a private model', slow, async () => {
+it.skipIf(!(await hasData('breast-cancer')))('hundreds of patients with one row each train a private model', async () => {
   const [rows, test] = data.split(await data.load('breast-cancer'), { test: 0.2, seed: 1 })
   const systemOptions = { clients: rows.rows, share: 0.2, epochs: 1, epsilon: 2, clip: 0.1 }
   const model = new Pipeline(['auto', new LogisticRegression({ maxIter: 30 })])

@@ -16,7 +16,6 @@ import {
   StandardScaler,
 } from '../../dist/estimators/index.js'
 import { data, rowsToLabel } from '../../dist/index.js'
-import { slow, slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 interface Golden {
@@ -44,14 +43,14 @@ function distance(a: ArrayLike<number>, b: ArrayLike<number>): number {
 }
 
 describe('label propagation', () => {
-  it.each(golden.graphs)('equals scikit-learn: $estimator $options', slowExcept(1, 6), async ({ estimator, options, ...expected }) => {
+  it.each(golden.graphs)('equals scikit-learn: $estimator $options', async ({ estimator, options, ...expected }) => {
     const model = await (estimator === 'LabelSpreading' ? new LabelSpreading(options) : new LabelPropagation(options)).fit(x, y, here)
     expect(model.nIter_).toBe(expected.nIter)
     expect(distance(model.labelDistributions_, expected.distributions)).toBeLessThan(1e-4)
     expect(distance(model.predictProba(golden.new), expected.probabilities)).toBeLessThan(1e-4)
   })
 
-  it.each(['knn', 'rbf'] as const)('learns the same with three workers: %s', slow, async (kernel) => {
+  it.each(['knn', 'rbf'] as const)('learns the same with three workers: %s', async (kernel) => {
     const fitted = (workers: number) => new LabelSpreading({ kernel }).fit(x, y, { ...here, workers })
     expect(distance((await fitted(3)).labelDistributions_, (await fitted(1)).labelDistributions_)).toBeLessThan(1e-12)
   })
@@ -75,20 +74,16 @@ describe('label propagation', () => {
 })
 
 describe('SelfTrainingClassifier', () => {
-  it.each(golden.selfTraining)(
-    'equals scikit-learn: $estimator $options',
-    slowExcept(1, 3),
-    async ({ estimator: kind, options, ...expected }) => {
-      const estimator = kind === 'GaussianNB' ? new GaussianNB() : new LogisticRegression({ tol: 1e-10, maxIter: 1000 })
-      const model = await new SelfTrainingClassifier({ ...options, estimator }).fit(x, y, here)
-      expect([...model.transduction_]).toEqual(expected.transduction)
-      expect([...model.labeledIter_]).toEqual(expected.labeledIter)
-      expect(model.nIter_).toBe(expected.nIter)
-      expect(model.terminationCondition_.toLowerCase()).toBe(expected.condition.replace('_', ''))
-      expect(distance(model.predictProba(golden.new), expected.probabilities)).toBeLessThan(1e-4)
-      expect(estimator.isFitted).toBe(false)
-    },
-  )
+  it.each(golden.selfTraining)('equals scikit-learn: $estimator $options', async ({ estimator: kind, options, ...expected }) => {
+    const estimator = kind === 'GaussianNB' ? new GaussianNB() : new LogisticRegression({ tol: 1e-10, maxIter: 1000 })
+    const model = await new SelfTrainingClassifier({ ...options, estimator }).fit(x, y, here)
+    expect([...model.transduction_]).toEqual(expected.transduction)
+    expect([...model.labeledIter_]).toEqual(expected.labeledIter)
+    expect(model.nIter_).toBe(expected.nIter)
+    expect(model.terminationCondition_.toLowerCase()).toBe(expected.condition.replace('_', ''))
+    expect(distance(model.predictProba(golden.new), expected.probabilities)).toBeLessThan(1e-4)
+    expect(estimator.isFitted).toBe(false)
+  })
 
   it('takes a pipeline whose predictions are promises', async () => {
     const estimator = new Pipeline([new StandardScaler(), new KNeighborsClassifier({ nNeighbors: 3 })])
@@ -106,7 +101,7 @@ describe.each([
   ['rbf', () => new LabelPropagation({ maxIter: 20 })],
   ['knn', () => new LabelSpreading({ kernel: 'knn' })],
   ['self-training', () => new SelfTrainingClassifier({ estimator: new GaussianNB(), maxIter: 2 })],
-] as const)('%s', slowExcept(1), (_, make) => {
+] as const)('%s', (_, make) => {
   it('reads −1, null and a dataset alike, and scores only labelled rows', async () => {
     const ofNumbers = await make().fit(x, y, here)
     const ofNames = await make().fit(x, names, here)
@@ -177,7 +172,7 @@ describe('rowsToLabel', () => {
     expect(found.map(({ certainty }) => certainty)).toEqual(expected.map((row) => sorted(row)[0]))
   })
 
-  it.each(['committee', 'random'] as const)('names the same rows with any number of workers: %s', slow, async (strategy) => {
+  it.each(['committee', 'random'] as const)('names the same rows with any number of workers: %s', async (strategy) => {
     const { features, target } = await data.load('waveform-21', { rows: 900, testRows: 0 })
     const rows = { values: features.values, rows: 900 }
     const few = Array.from(target!.values, (label, row) => (row < 30 ? label : -1))

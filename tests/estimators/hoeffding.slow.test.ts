@@ -7,7 +7,6 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { HalfSpaceTrees, HoeffdingTreeClassifier, loadEstimator } from '../../dist/estimators/index.js'
 import { data, metrics } from '../../dist/index.js'
 import { fixedPoint, HalfSpaceForest } from '../../src/systems/streams/parts/half-space-forest.ts'
-import { slow } from '../slow.ts'
 import { awkwardTable, streamTable } from './stream-tables.ts'
 import { withWarnings } from './with-warnings.ts'
 
@@ -57,7 +56,7 @@ describe('HoeffdingTreeClassifier', () => {
     expect(apart(model.predictProba(streamTable(kind, 12).x), probabilities)).toBeLessThan(1e-9)
   })
 
-  it.each(named(golden.close))('is as accurate as river: %s', slow, async (_, { kind, rows, options, leaves, accuracy }) => {
+  it.each(named(golden.close))('is as accurate as river: %s', async (_, { kind, rows, options, leaves, accuracy }) => {
     const { x, y } = streamTable(kind, rows)
     const model = await new HoeffdingTreeClassifier(options).fit(x, y, virtual)
     expect(model.run_.summary.finalMetric).toBeGreaterThan(accuracy - 0.005)

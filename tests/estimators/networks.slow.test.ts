@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { MLPClassifier, type MLPOptions, MLPRegressor, OnnxModel, Pipeline } from '../../dist/estimators/index.js'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { conform } from './conformance.ts'
 
 /** One batch holds all rows, so their order does not matter. */
@@ -13,7 +13,7 @@ const [own, random] = ['scikit-learn does not have it; tested below', 'the valid
 const alike = { solver: 'it has one value', learningRate: own, dropout: own, weightDecay: own, numericBins: own, scaleTarget: own }
 const shared = { options, apart, alike: { ...alike, earlyStopping: random, validationFraction: random }, refuses: 'gbt-hist' }
 
-describe('networks', slow, () => {
+describe('networks', () => {
   conform('networks', {
     MLPClassifier: { ...shared, make: (given) => new MLPClassifier(given) as never, target: 'classes', method: 'predictProba' },
     MLPRegressor: { ...shared, make: (given) => new MLPRegressor(given) as never, target: 'values' },
@@ -74,7 +74,7 @@ it('weightDecay shrinks the weights, dropout raises the training loss, and cosin
   expect(curve.at(-1)).toBeCloseTo(curve.at(-2)!, 3)
 })
 
-it.each([1, 2])('a fit on %i workers that is stopped within an epoch resumes to the same weights', slow, async (workers) => {
+it.each([1, 2])('a fit on %i workers that is stopped within an epoch resumes to the same weights', release, async (workers) => {
   // Long enough that the stop comes before the end on a busy machine, too. The steps of two workers take far longer there.
   const maxIter = workers === 1 ? 150 : 50
   const settings = { hiddenLayerSizes: 256, maxIter, nIterNoChange: 150, batchSize: 2, dropout: 0.1, earlyStopping: true }

@@ -1,7 +1,6 @@
 /** The `score` of a recommender is an error, so code that ranks by it must reverse it. */
 import { expect, it } from 'vitest'
 import { ALS, data, GridSearchCV, KFold, permutationImportance } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 
 const pairs = Array.from({ length: 900 }, (_, at) => [at % 30, Math.floor(at / 30)] as const)
 const ratings = data.fromArrays({
@@ -11,13 +10,13 @@ const ratings = data.fromArrays({
   task: 'regression',
 })
 
-it('a search chooses the recommender with the lowest error', slow, async () => {
+it('a search chooses the recommender with the lowest error', async () => {
   const cv = new KFold({ nSplits: 3, shuffle: true })
   const search = new GridSearchCV({ estimator: new ALS({ factors: 2 }), paramGrid: { regularization: [1000, 0.01] }, cv })
   expect((await search.fit(ratings)).bestParams_).toEqual({ regularization: 0.01 })
 })
 
-it('the columns of a recommender have positive importances', slow, async () => {
+it('the columns of a recommender have positive importances', async () => {
   const model = await new ALS({ factors: 2, regularization: 0.01 }).fit(ratings)
   for (const { importance } of await permutationImportance(model, ratings)) expect(importance).toBeGreaterThan(0.5)
 })

@@ -27,7 +27,7 @@ import {
 } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import golden from '../golden/estimators/search.json' with { type: 'json' }
-import { slow } from '../slow.ts'
+import { release, slow } from '../slow.ts'
 
 const { x, classes, values } = JSON.parse(readFileSync(new URL('../golden/estimators/rows.json', import.meta.url), 'utf8')) as {
   readonly x: number[][]
@@ -195,7 +195,7 @@ describe('a search', slow, () => {
     expect([...search.cvResults_['meanTestScore']!]).toEqual(closeTo(scores))
   })
 
-  it.for(['threads', 'mpi'] as const)('can be aborted and resumed, on %s', { timeout: 120_000 }, async (fabric, { skip }) => {
+  it.for(['threads', 'mpi'] as const)('can be aborted and resumed, on %s', { ...release, timeout: 120_000 }, async (fabric, { skip }) => {
     skip(fabric === 'mpi' && !hasMpi())
     const search = new RandomizedSearchCV({ ...drawn, nIter: 40 })
     const [out, stop] = [folder(), new AbortController()]

@@ -21,7 +21,6 @@ import {
 import prepared from '../golden/preparation.json' with { type: 'json' }
 import golden from '../golden/selection.json' with { type: 'json' }
 import { readFileSync } from 'node:fs'
-import { slow } from '../slow.ts'
 
 const { labels, groups, folds } = golden
 const rows = labels.map((label) => [label])
@@ -94,7 +93,7 @@ describe('a pipeline', () => {
     for (const [i, each] of wanted.entries()) expect(found[i]).toBeCloseTo(each, 6)
   }
 
-  it('has the predictions and fold scores of scikit-learn, on any number of workers', slow, async () => {
+  it('has the predictions and fold scores of scikit-learn, on any number of workers', async () => {
     expectClose((await make().fit(people, value)).predict(people), predict)
     for (const workers of [1, 2, 6]) {
       const done: number[] = []

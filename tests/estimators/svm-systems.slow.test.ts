@@ -5,7 +5,7 @@ import { type FitOptions, loadEstimator, OnnxModel } from '../../dist/estimators
 import { data, type Dataset } from '../../dist/index.js'
 import { ElasticNet, Lasso, LinearRegression, LinearSVC, LinearSVR, LogisticRegression, Ridge } from '../../dist/index.js'
 import { SGDClassifier, SGDRegressor, SVC, SVR } from '../../dist/index.js'
-import { slow, slowExcept } from '../slow.ts'
+import { releaseExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const folder = tempFolder('svm-systems')
@@ -33,7 +33,7 @@ it.each([
   ['SGDRegressor', 'lin-terascale', new SGDRegressor(), line, {}],
 ] as const)(
   '%s with %s scores like its own system, and saves and exports its model',
-  slowExcept(0),
+  releaseExcept(0),
   async (name, system, model, rows, systemOptions) => {
     const test = rows.test as Dataset
     const own = (await model.clone().fit(rows)).score(test)
@@ -58,7 +58,7 @@ it.each([
   ['ElasticNet', 'lin-terascale', new ElasticNet({ l1Ratio: 0, tol: 1e-8 }), line],
   ['LinearRegression', 'lin-terascale', new LinearRegression(), line],
   ['LinearSVC', 'svm-ke', new LinearSVC({ C: 0.01, tol: 1e-8, classWeight: 'balanced', interceptScaling: 2 }), three],
-] as const)('%s with %s learns the weights of its own system, also from weighted rows', slow, async (_, system, model, rows) => {
+] as const)('%s with %s learns the weights of its own system, also from weighted rows', async (_, system, model, rows) => {
   const sampleWeight = Float64Array.from({ length: rows.rows }, (_, row) => row % 3)
   const own = await model.clone().fit(rows, { sampleWeight })
   expect(apart((await model.fit(rows, by(system, { sampleWeight }))).coef_, own.coef_)).toBeLessThan(1e-3)

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { metrics } from '../../dist/index.js'
 import { rng } from '../../src/base/rng.ts'
-import { slowUnless } from '../slow.ts'
+import { releaseUnless } from '../slow.ts'
 import { modelNames, modelOf } from './exported-models.ts'
 import { withWarnings } from './with-warnings.ts'
 
@@ -116,7 +116,7 @@ for (const task of Object.keys(subjects) as Task[])
   for (const [name, variants] of Object.entries(subjects[task]))
     it.each(variants)(
       `${name} %j is as good in other units, or warns`,
-      slowUnless(name === 'FuzzyCMeans' || name === 'Ridge'),
+      releaseUnless(name === 'FuzzyCMeans' || name === 'Ridge'),
       async (options) => {
         const faults: string[] = []
         for (const seed of [1, 2, 3]) {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { hasData } from '../has-data.ts'
-import { slowExcept, slowUnless } from '../slow.ts'
+import { releaseExcept, releaseUnless } from '../slow.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const pages = [
@@ -78,7 +78,7 @@ describe.each(examples)('examples/$name', ({ name, canRun }) => {
   // Tests never download datasets.
   it.skipIf(!canRun)(
     'reaches its target and prints what its page shows',
-    { ...slowUnless(name === 'own-table.ts'), timeout: longestMs },
+    { ...releaseUnless(name === 'own-table.ts'), timeout: longestMs },
     async () => {
       const { exitCode, stdout, stderr } = await run(name)
       expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' })
@@ -119,7 +119,7 @@ describe('a custom system', () => {
     ['my-gossip.ts', 'ring-gossip', ['--workload', 'mlp/waveform', '--epochs', '1']],
     ['my-top-k.ts', 'top-k', ['--workload', 'mlp/waveform', '--epochs', '1']],
     ['my-statistic.ts', 'gd-ols', ['--steps', '3']],
-  ] as const)('%s runs from the command line', { ...slowExcept(0), timeout: longestMs }, async (name, system, budget) => {
+  ] as const)('%s runs from the command line', { ...releaseExcept(0), timeout: longestMs }, async (name, system, budget) => {
     const args = ['run', '--system', `./examples/${name}`, ...budget, '--workers', '2', '--json']
     const out = ['--out', `runs/${system}`, '--force']
     const child = spawn(process.execPath, [join('dist', 'cli', 'main.js'), ...args, ...out], {

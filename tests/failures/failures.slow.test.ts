@@ -13,7 +13,7 @@ import { hasMpi } from '../contracts/built.ts'
 import { descendantsOf, isLauncher, isWorker, kill, leftOf, type Running } from './processes.ts'
 import { drawTrial, type Failure, type Trial } from './trial.ts'
 import { hasData } from '../has-data.ts'
-import { slowExcept } from '../slow.ts'
+import { releaseExcept } from '../slow.ts'
 import { tutti } from '../cli/run-command.ts'
 
 const { TRIES = '6', FIRST = '1' } = process.env
@@ -67,7 +67,7 @@ function damage(out: string, choice: number): string {
   return name
 }
 
-it.each(trials.map((trial) => [trial.title, trial] as const))('%s', { ...slowExcept(0), timeout: 300_000 }, async (_, trial) => {
+it.each(trials.map((trial) => [trial.title, trial] as const))('%s', { ...releaseExcept(0), timeout: 300_000 }, async (_, trial) => {
   const dir = mkdtempSync(join(tmpdir(), 'tutti-failures-'))
   const [undisturbed, out] = [join(dir, 'undisturbed'), join(dir, 'run')]
   const started = performance.now()

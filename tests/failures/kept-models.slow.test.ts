@@ -18,7 +18,7 @@ import {
 } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { perceptron, waveform } from '../systems/small-run.ts'
-import { slowExcept } from '../slow.ts'
+import { releaseExcept } from '../slow.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-kept-'))
 const base: TrainSpec = {
@@ -75,7 +75,7 @@ describe('the best model of a run that fails', () => {
 
   it.each([['threads', 'bsp'], ['threads', 'fsdp'], ['threads', 'local'], ...(hasMpi() ? ([['mpi', 'fsdp']] as const) : [])] as const)(
     'is saved when a worker is lost: %s, %s',
-    slowExcept(0),
+    releaseExcept(0),
     async (fabric, system) => {
       const out = folder()
       const faults = [{ rank: 1, kind: 'crash', afterOperations: 150 }] as const
@@ -106,7 +106,7 @@ describe('a short run that loses a worker', () => {
   const faults = [{ rank: 1, kind: 'crash', afterOperations: 150 }] as const
   const spread = { workers: 2, fabric: 'threads' } as const
 
-  it.each(['easgd', 'asp', 'ssp', 'gpipe'])('can be resumed: %s', slowExcept(2), async (system) => {
+  it.each(['easgd', 'asp', 'ssp', 'gpipe'])('can be resumed: %s', releaseExcept(2), async (system) => {
     const [out, endless] = [folder(), { ...base, keepBest: false, until: { steps: 1e6 } }]
     const { details } = await failureOf({ ...endless, ...spread, system, faults, out })
     expect(details['ranks']).toEqual([1])

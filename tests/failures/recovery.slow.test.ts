@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { runWhole, type WholeRun, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
-import { slow } from '../slow.ts'
+import { slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { drawLoss, type Loss } from './loss.ts'
 import { descendantsOf, isWorker, kill, leftOf, type Running } from './processes.ts'
@@ -44,7 +44,7 @@ function isExact({ id, repeats, family }: AnySystem, hasContinued: boolean): boo
   return repeats?.startsWith('yes') === true && !(hasContinued && (family === 'federated' || id === 'mosh'))
 }
 
-it.for(losses.map((loss) => [loss.title, loss] as const))('%s', slow, async ([, loss], { annotate, signal }) => {
+it.for(losses.map((loss) => [loss.title, loss] as const))('%s', slowSample(2), async ([, loss], { annotate, signal }) => {
   using _own = useOwnProcesses()
   const { system, cause, period, moment, choice } = loss
   const { unbroken, periods } = await runTimed(loss)

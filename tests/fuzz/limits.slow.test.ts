@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, expect, it } from 'vitest'
 import { file as onnxFile } from '../onnx-file.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { CappedReader } from './capped-reader.ts'
 import { type Change, npy, parquet, varint, workbook } from './writers.ts'
@@ -44,7 +43,7 @@ it.each<[string, () => string | Uint8Array, string]>([
     'but the limit is',
   ],
   ['run.parquet', () => parquet({ int64: Buffer.alloc(16) }, longRun), 'a damaged page'],
-])('rejects %s', slow, async (name, content, reason) => {
+])('rejects %s', async (name, content, reason) => {
   writeFileSync(join(folder, name), content())
   expect(await reader.open(join(folder, name))).toEqual({ kind: 'refusal', text: expect.stringContaining(reason) })
 })

@@ -3,7 +3,7 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { rng } from '../../src/base/rng.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { CappedReader } from './capped-reader.ts'
 import { mutated, pick } from './mutate.ts'
@@ -44,6 +44,6 @@ it.each(formats)('%s: valid files open, and a few damaged ones cause no fault', 
   expect(await fuzz(writers, 0, 5)).toEqual([])
 })
 
-it.each(formats)('%s: many damaged files cause no fault', { ...slow, timeout: 1000 * tries }, async (_, writers) => {
+it.each(formats)('%s: many damaged files cause no fault', { ...release, timeout: 1000 * tries }, async (_, writers) => {
   expect(await fuzz(writers, firstSeed, tries)).toEqual([])
 })

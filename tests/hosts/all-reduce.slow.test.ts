@@ -10,7 +10,7 @@ import { dist, rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 import type { WireResult } from './wire-rank.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 
 const { readRun } = (await import(pathToFileURL(join(dist, 'index.js')).href)) as typeof import('../../src/index.ts')
 const bitsPerSecond = 100e6
@@ -41,7 +41,7 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     expect(results[0]?.seconds).toBeGreaterThan(0.8 * least)
   })
 
-  it('hierarchical keeps most bytes inside the hosts', { ...slow, timeout: 120_000 }, async () => {
+  it('hierarchical keeps most bytes inside the hosts', { ...release, timeout: 120_000 }, async () => {
     const length = 2 ** 18
     const { error, results, traffic } = await launch({ workers: 4, job: { length, algorithm: 'hierarchical', times: 1 }, mpirunArgs: [] })
     expect(error).toBeUndefined()
@@ -56,7 +56,7 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     for (let rank = 0; rank < 4; rank++) expect(across(rank)).toBe((4 * length) / 2)
   })
 
-  it.each(['mpi', 'hybrid'] as const)('%s combines blocks within each host first', { ...slow, timeout: 120_000 }, async (fabric) => {
+  it.each(['mpi', 'hybrid'] as const)('%s combines blocks within each host first', { ...release, timeout: 120_000 }, async (fabric) => {
     const job = { length: 100_000, algorithm: [70_000, 0, 9, 29_991], times: 2 }
     const { error, results, traffic } = await launch({ fabric, workers: 4, job, mpirunArgs: [] })
     expect(error).toBeUndefined()
@@ -69,7 +69,7 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     ['one process per host, as many workers as slots', { workers: 4 }, [0, 0, 1, 1]],
     ['fewer workers than slots, still on both hosts', { workers: 2, threadsPerProcess: 1 }, [0, 1]],
     ['two processes per host', { workers: 4, threadsPerProcess: 1 }, [0, 0, 1, 1]],
-  ])('hybrid: %s', { ...slow, timeout: 120_000 }, async (_, options, hostOf) => {
+  ])('hybrid: %s', { ...release, timeout: 120_000 }, async (_, options, hostOf) => {
     const { error, results, traffic } = await launch({
       fabric: 'hybrid',
       ...options,
@@ -83,7 +83,7 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     expect(traffic.every((each) => each !== undefined)).toBe(true)
   })
 
-  it('compares workers on both hosts with one local worker', { ...slow, timeout: 120_000 }, async () => {
+  it('compares workers on both hosts with one local worker', { ...release, timeout: 120_000 }, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-hosts-'))
     const given = ['--workloads', 'ols/linear-small', '--systems', 'lin-ols', '--fabrics', 'mpi', '--workers', '1,2', '--rows', '1000']
     const where = ['--hosts', hosts.addresses.join(','), ...hosts.flags, '--out', out, '--json']
@@ -100,7 +100,7 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
     ])
   })
 
-  it('hybrid: uses all hosts of a hostfile', { ...slow, timeout: 120_000 }, async () => {
+  it('hybrid: uses all hosts of a hostfile', { ...release, timeout: 120_000 }, async () => {
     const job = { length: 1000, algorithm: 'native', times: 1 } as const
     const { error, results } = await launch({ fabric: 'hybrid', workers: 4, threadsPerProcess: 2, mpirunArgs: [], job }, true)
     expect(error).toBeUndefined()

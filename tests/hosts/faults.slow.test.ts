@@ -9,6 +9,7 @@ import { rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 import type { WireResult } from './wire-rank.ts'
+import { release } from '../slow.ts'
 
 const twoHosts = (): SimulatedHosts => new SimulatedHosts(2, { rate: '100mbit' })
 
@@ -29,7 +30,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     expect(rankErrors[0]).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
   })
 
-  it('a host with another version is named, if it may not get a kit', { timeout: 120_000 }, async () => {
+  it('a host with another version is named, if it may not get a kit', { ...release, timeout: 120_000 }, async () => {
     using hosts = twoHosts()
     const [own, other] = [fileURLToPath(new URL('../../package.json', import.meta.url)), join(tmpdir(), `${hosts.names[1]}.json`)]
     writeFileSync(other, JSON.stringify({ ...JSON.parse(readFileSync(own, 'utf8')), version: '0.0.1' }))
@@ -41,7 +42,10 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
   })
 
   // These tests mostly wait for timeouts, so they run at the same time.
-  it.concurrent('an address that both hosts have is avoided, also if the user names the network', { timeout: 120_000 }, async () => {
+  it.concurrent('an address that both hosts have is avoided, also if the user names the network', {
+    ...release,
+    timeout: 120_000,
+  }, async () => {
     using hosts = twoHosts()
     for (const host of [0, 1] as const) {
       hosts.ip(host, 'link', 'add', 'twin', 'type', 'bridge')

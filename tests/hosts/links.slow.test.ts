@@ -3,7 +3,6 @@ import { execFileSync, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { expect, it } from 'vitest'
 import { dist, rankModule } from '../contracts/built.ts'
-import { slow } from '../slow.ts'
 import { canHaveHosts } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 
@@ -14,7 +13,7 @@ const driver = `
   const { loss } = await launch({ ...options, module: new URL(options.module), onEvent: ({ stepping }) => stepping && console.log() })
   console.log(JSON.stringify(loss))`
 
-it.skipIf(!canHaveHosts)('a cut link between two workers loses one of their hosts', { ...slow, timeout: 120_000 }, async () => {
+it.skipIf(!canHaveHosts)('a cut link between two workers loses one of their hosts', { timeout: 120_000 }, async () => {
   using hosts = new SimulatedHosts(3)
   const [, near, far] = hosts.addresses as [string, string, string]
   const place = { fabric: 'mpi', workers: 2, hosts: [near, far], mpirunArgs: hosts.mpirunArgs }

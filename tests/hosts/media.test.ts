@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { writePhotos, writeRecordings } from '../media/made-up.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { commandOn } from './command-on.ts'
 import { canHaveHosts } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
@@ -9,7 +9,7 @@ async function runOn(hosts: SimulatedHosts, flags: string) {
   return JSON.parse((await commandOn(hosts, `run ${flags} --out run --force --json`)).stdout)
 }
 
-describe.skipIf(!canHaveHosts)('from files that only the host of the driver has', slow, () => {
+describe.skipIf(!canHaveHosts)('from files that only the host of the driver has', release, () => {
   it('two hosts learn spoken words', async () => {
     using hosts = new SimulatedHosts(2)
     writeRecordings(hosts.localOf(0, 'words'), 220)

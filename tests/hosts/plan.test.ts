@@ -4,13 +4,13 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { reportedMemory } from '../../dist/experiments/hosts/emulated-hosts.js'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { canHaveHosts } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
 
-it.skipIf(!canHaveHosts)('finds the limits of the links and of the memory', { ...slow, timeout: 240_000 }, async () => {
+it.skipIf(!canHaveHosts)('finds the limits of the links and of the memory', { ...release, timeout: 240_000 }, async () => {
   using hosts = new SimulatedHosts(2, { rate: '50mbit' })
   hosts.before(1, reportedMemory(1e9))
   const list = hosts.addresses.map((address) => `${address}:1`).join()

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { runWhole, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import { optim, type RunRecord, schedule } from '../../dist/index.js'
 import { kill } from '../failures/processes.ts'
-import { slow } from '../slow.ts'
+import { slowSample } from '../slow.ts'
 import { ClusterRun, hostsWith, isChosen, libraries, threeWorkers } from './cluster-run.ts'
 import { learnedDistance } from 'tutti/systems'
 
@@ -72,37 +72,41 @@ async function expectSameResult({ config, summary }: RunRecord, resume: string, 
   if (keeps === 'model') expect(learnedDistance(finished, unbroken)).toBeLessThan(1e-3)
 }
 
-describe.each(libraries)('with %s', { ...slow, timeout: 240_000 }, (library) => {
+describe.each(libraries)('with %s', { timeout: 240_000 }, (library) => {
   const pairs = Object.keys(cases).flatMap((system) => Object.keys(changes).map((change) => [system, change as Change] as const))
   for (const [system, change] of pairs)
-    it.runIf(isChosen(library, usual.includes(`${library}, ${system}, ${change}`)))(`${system} continues after ${change}`, async () => {
-      const given = cases[system] as Case
-      // The driver needs a fourth host to outlive that of rank 0.
-      const driver = change === 'the killed host of rank 0' ? 3 : 0
-      const hosts = hostsWith(library, Math.max(3, driver + 1))
-      const list = (count: number) => writeFileSync(hosts.localOf(0, 'hosts.txt'), hosts.addresses.slice(0, count).join('\n'))
-      list(2)
-      const least = `--min-workers ${changes[change].workers}`
-      const spread = change === 'an added host' ? '--hosts-from hosts.txt' : `${threeWorkers(hosts)} ${least}`
-      const run = new ClusterRun(hosts, `--system ${system} ${given.flags} ${spread}`, { driver })
-      const goesBack = given.goesBack?.includes(change)
-      await run.passes(given.steps)
-      if (goesBack) await run.until(() => run.savedStep > 0)
+    it.runIf(isChosen(library, usual.includes(`${library}, ${system}, ${change}`)))(
+      `${system} continues after ${change}`,
+      slowSample(4),
+      async () => {
+        const given = cases[system] as Case
+        // The driver needs a fourth host to outlive that of rank 0.
+        const driver = change === 'the killed host of rank 0' ? 3 : 0
+        const hosts = hostsWith(library, Math.max(3, driver + 1))
+        const list = (count: number) => writeFileSync(hosts.localOf(0, 'hosts.txt'), hosts.addresses.slice(0, count).join('\n'))
+        list(2)
+        const least = `--min-workers ${changes[change].workers}`
+        const spread = change === 'an added host' ? '--hosts-from hosts.txt' : `${threeWorkers(hosts)} ${least}`
+        const run = new ClusterRun(hosts, `--system ${system} ${given.flags} ${spread}`, { driver })
+        const goesBack = given.goesBack?.includes(change)
+        await run.passes(given.steps)
+        if (goesBack) await run.until(() => run.savedStep > 0)
 
-      const before = run.step
-      expect(await run.worker(0)).toMatchObject({ rank: 0 })
-      if (change === 'a killed process') kill(await run.worker(1))
-      if (change === 'the killed host of rank 0') hosts.kill(0)
-      if (change === 'a cut link') hosts.cut(1)
-      if (change === 'an added host') list(3)
-      await run.command.says(`continuing with ${changes[change].workers} workers`)
-      await run.passes(Math.max(before, run.step))
-      const record = await run.stop()
+        const before = run.step
+        expect(await run.worker(0)).toMatchObject({ rank: 0 })
+        if (change === 'a killed process') kill(await run.worker(1))
+        if (change === 'the killed host of rank 0') hosts.kill(0)
+        if (change === 'a cut link') hosts.cut(1)
+        if (change === 'an added host') list(3)
+        await run.command.says(`continuing with ${changes[change].workers} workers`)
+        await run.passes(Math.max(before, run.step))
+        const record = await run.stop()
 
-      expect(record.summary.restarts).toMatchObject([changes[change]])
-      const { step = 0, repeatedSteps } = record.summary.restarts?.[0] ?? {}
-      expect(step).toBeGreaterThanOrEqual(before)
-      expect(repeatedSteps).toBeLessThan(goesBack ? step : 2)
-      await expectSameResult(record, run.dir, given)
-    })
+        expect(record.summary.restarts).toMatchObject([changes[change]])
+        const { step = 0, repeatedSteps } = record.summary.restarts?.[0] ?? {}
+        expect(step).toBeGreaterThanOrEqual(before)
+        expect(repeatedSteps).toBeLessThan(goesBack ? step : 2)
+        await expectSameResult(record, run.dir, given)
+      },
+    )
 })

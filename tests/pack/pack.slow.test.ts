@@ -13,7 +13,7 @@ import { readRun } from '../../dist/index.js'
 import { type Ended, run } from './run.ts'
 import { columns, patients, writeTable } from '../sites/patients.ts'
 import { skipsWithout } from '../skips-without.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { bare, hasSshHosts, nodeMount, SshHosts } from '../ssh/ssh-hosts.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -139,33 +139,29 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect([status, stderr]).toEqual([0, ''])
   })
 
-  it(
-    'has types that compile in strict projects, with every module resolution, with and without the types of Node',
-    slow,
-    async ({ expect }) => {
-      const lines = names.map((name, index) => `import * as entry${index} from '${name.replace('.', 'tutti')}'`)
-      const used = `export const entries = [${names.map((_, index) => `entry${index}`).join(', ')}]`
-      const title = `export const title: string = entry${names.indexOf('./systems')}.findSystem('bsp').title`
-      await writeFile(join(project, 'entries.ts'), [...lines, used, title].join('\n'))
-      await writeFile(join(project, 'misspelt.ts'), [lines[0], 'export const run = entry0.train({ modell: 1 })'].join('\n'))
-      const compile = (...how: string[]): Promise<Ended> => {
-        // Only older compilers find modules as Node 10 did.
-        const compiler = how.includes('node10') ? 'typescript-6' : 'typescript'
-        return node(join(root, 'node_modules', compiler, 'bin', 'tsc'), '--strict', '--noEmit', '--target', 'es2022', ...how)
-      }
-      const ofNode = ['--lib', 'es2023', '--types', 'node', '--typeRoots', join(root, 'node_modules', '@types')]
-      const [nodenext, bundler, node10, withoutBrowser] = await Promise.all([
-        compile('--module', 'nodenext', 'entries.ts', 'misspelt.ts'),
-        // The first call checks the declarations, so these two only check how they are resolved.
-        compile('--skipLibCheck', '--module', 'esnext', '--moduleResolution', 'bundler', 'entries.ts'),
-        compile('--skipLibCheck', '--module', 'commonjs', '--moduleResolution', 'node10', '--ignoreDeprecations', '6.0', 'entries.ts'),
-        compile('--module', 'nodenext', ...ofNode, 'entries.ts'),
-      ])
-      expect(nodenext.stdout.match(/^\S.*error TS.*$/gm)).toEqual([expect.stringMatching(/^misspelt\.ts/)])
-      expect(nodenext.stdout).toContain('modell')
-      expect([bundler.stdout, node10.stdout, withoutBrowser.stdout]).toEqual(['', '', ''])
-    },
-  )
+  it('has types that compile in strict projects, with every module resolution, with and without the types of Node', async ({ expect }) => {
+    const lines = names.map((name, index) => `import * as entry${index} from '${name.replace('.', 'tutti')}'`)
+    const used = `export const entries = [${names.map((_, index) => `entry${index}`).join(', ')}]`
+    const title = `export const title: string = entry0.systems.bsp.title`
+    await writeFile(join(project, 'entries.ts'), [...lines, used, title].join('\n'))
+    await writeFile(join(project, 'misspelt.ts'), [lines[0], 'export const run = entry0.train({ modell: 1 })'].join('\n'))
+    const compile = (...how: string[]): Promise<Ended> => {
+      // Only older compilers find modules as Node 10 did.
+      const compiler = how.includes('node10') ? 'typescript-6' : 'typescript'
+      return node(join(root, 'node_modules', compiler, 'bin', 'tsc'), '--strict', '--noEmit', '--target', 'es2022', ...how)
+    }
+    const ofNode = ['--lib', 'es2023', '--types', 'node', '--typeRoots', join(root, 'node_modules', '@types')]
+    const [nodenext, bundler, node10, withoutBrowser] = await Promise.all([
+      compile('--module', 'nodenext', 'entries.ts', 'misspelt.ts'),
+      // The first call checks the declarations, so these two only check how they are resolved.
+      compile('--skipLibCheck', '--module', 'esnext', '--moduleResolution', 'bundler', 'entries.ts'),
+      compile('--skipLibCheck', '--module', 'commonjs', '--moduleResolution', 'node10', '--ignoreDeprecations', '6.0', 'entries.ts'),
+      compile('--module', 'nodenext', ...ofNode, 'entries.ts'),
+    ])
+    expect(nodenext.stdout.match(/^\S.*error TS.*$/gm)).toEqual([expect.stringMatching(/^misspelt\.ts/)])
+    expect(nodenext.stdout).toContain('modell')
+    expect([bundler.stdout, node10.stdout, withoutBrowser.stdout]).toEqual(['', '', ''])
+  })
 
   it('has a working command', async ({ expect }) => {
     expect(existsSync(bin())).toBe(true)
@@ -187,7 +183,7 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(await node('onnx.mjs')).toEqual({ status: 0, stdout: '8.00\n', stderr: '' })
   })
 
-  it('runs a group of sites', slow, async ({ expect }) => {
+  it('runs a group of sites', async ({ expect }) => {
     const rows = [0, 1].flatMap((site) => patients(site, 150).map((row) => [...row, site]))
     const flags = ['--data', writeTable(project, 'patients.csv', rows, [...columns, 'site']), '--by', 'site', '--target', 'stroke']
     const { status, stdout, stderr } = await run(
@@ -198,7 +194,7 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect([status, stdout], stderr).toEqual([0, expect.stringContaining('rows at 2 sites')])
   })
 
-  it('explains what to do if it was bundled', slow, async ({ expect }) => {
+  it('explains what to do if it was bundled', async ({ expect }) => {
     const program = "import { LinearRegression } from 'tutti'\nawait new LinearRegression().fit([[1], [2]], [1, 2])\n"
     await writeFile(join(project, 'app.mjs'), program)
     const common: BuildOptions = { absWorkingDir: project, entryPoints: ['app.mjs'], bundle: true, platform: 'node', format: 'esm' }
@@ -208,7 +204,7 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(await node('apart.mjs')).toMatchObject({ status: 0, stderr: '' })
   })
 
-  it('runs a copy of a packed example', slow, async ({ expect }) => {
+  it('runs a copy of a packed example', release, async ({ expect }) => {
     // This example needs no dataset. tests/examples runs all examples.
     await cp(join(project, 'node_modules/tutti/examples'), join(project, 'examples'), { recursive: true })
     const { status, stdout, stderr } = await run(bin(), ['exec', 'examples/own-table.ts'], project)
@@ -218,7 +214,7 @@ describe.concurrent('a new project with the tarball installed', () => {
   })
 }, 300_000)
 
-it.skipIf(skipsWithout('test hosts', hasSshHosts))('the installed package fits a table on a host that has only sshd', async () => {
+it.skipIf(skipsWithout('test hosts', hasSshHosts))('the installed package fits a table on a host that has only sshd', release, async () => {
   const mounts = { '/srv/my project': project, ...nodeMount, '/srv/examples': join(root, 'examples') }
   await using hosts = await SshHosts.start({ a: { kind: 'mpi', mounts }, b: bare }, { freshKit: true })
   const fit = 'fit /srv/examples/customers.csv --target stays --estimator logistic-regression --no-refit --out /shared/run'
@@ -230,7 +226,7 @@ it.skipIf(skipsWithout('test hosts', hasSshHosts))('the installed package fits a
   expect(readRun(join(hosts.shared, 'run')).ranks.map(({ host }) => host)).toEqual(['a', 'b'])
 })
 
-it('Jest loads the package with require, and it computes there', { ...slow, timeout: 300_000 }, async () => {
+it('Jest loads the package with require, and it computes there', { ...release, timeout: 300_000 }, async () => {
   // Jest 29 gives tests less of Node than later versions, and many projects use it.
   await install('jest@29')
   const file = join(root, 'tests/docs/prices.parquet')

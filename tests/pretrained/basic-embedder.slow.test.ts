@@ -1,9 +1,8 @@
-/** A saved `TextEmbedder` keeps its embeddings. The files of tutti 0.3.0 have no version, and that release ignored many settings. */
+/** A saved `TextEmbedder` keeps its embeddings. The files of tutti 0.3.0 lack `isBasic`, and that release ignored many settings. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { autofit, data, loadEstimator, TextEmbedder } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { reviewsCsv } from './embedding-rows.ts'
 import { changedFiles, farthest, tinyEncoder } from './tiny-encoders.ts'
@@ -15,7 +14,7 @@ const vectorsOf = (embedder: TextEmbedder, rows = texts) => embedder.transform(r
 /** The embedder that 0.3.0 saved for a copy of the tiny BERT with settings that it ignored. */
 function savedByRelease(source: string): TextEmbedder {
   const plain = new TextEmbedder({ model: tinyEncoder() }).fit(texts)
-  const json = JSON.stringify(plain, (_, value) => (value?.probe ? { ...value, source, version: undefined } : value))
+  const json = JSON.stringify(plain, (_, value) => (value?.probe ? { ...value, source, isBasic: undefined } : value))
   return new TextEmbedder().fromJSON(JSON.parse(json))
 }
 
@@ -23,7 +22,7 @@ it.each<Record<string, object>>([
   { 'tokenizer_config.json': { model_max_length: 6, truncation_side: 'left', do_lower_case: false } },
   { 'config_sentence_transformers.json': { prompts: { query: 'good ' }, default_prompt_name: 'query', truncate_dim: 4 } },
   { 'config.json': { is_decoder: true } },
-])('applies %j only in new files', slow, (files) => {
+])('applies %j only in new files', (files) => {
   const model = changedFiles(folder, 'bert', files)
   const plain = vectorsOf(new TextEmbedder({ model: tinyEncoder() }).fit(texts))
   const fitted = new TextEmbedder({ model }).fit(texts)
@@ -32,7 +31,7 @@ it.each<Record<string, object>>([
   expect(vectorsOf(new TextEmbedder().fromJSON(fitted.toJSON()))).toEqual(vectorsOf(fitted))
 })
 
-it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () => {
+it('resumes a search of 0.3.0 with its embeddings, even twice', async () => {
   const [file, out] = [join(folder, 'reviews.csv'), join(folder, 'search')]
   writeFileSync(file, reviewsCsv(60))
   const rows = await data.readCsv(file)
@@ -68,7 +67,7 @@ it('resumes a search of 0.3.0 with its embeddings, even twice', slow, async () =
   expect(await loadEstimator(out).predictProba(rows)).toEqual(await model.predictProba(rows))
 })
 
-it('accepts the folders of 0.3.0, and cuts long texts as it did', slow, () => {
+it('accepts the folders of 0.3.0, and cuts long texts as it did', () => {
   const old = savedByRelease(changedFiles(folder, 'bert', { 'adapter_config.json': {} }))
   expect(farthest(vectorsOf(old, [`bad ${'s'.repeat(2000)} film`]), vectorsOf(old, ['bad [UNK]']))).toBeLessThan(1e-6)
 })

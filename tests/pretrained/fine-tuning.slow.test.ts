@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, loadModel, loadPretrained, optim, readRun, train, type TrainSpec } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
-import { slowExcept } from '../slow.ts'
+import { releaseExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { changedBert, expected, farthest, reviews, tinyEncoder } from './tiny-encoders.ts'
 import { expected as ofGpt2, tinyGpt2 } from './tiny-gpt2.ts'
@@ -74,7 +74,7 @@ describe('batches of any length give the model of one worker that computes all t
     { system: 'solo', driver: 'onnxruntime' },
     ...(hasMpi() ? [{ system: 'bsp', workers: 2, fabric: 'mpi' } as const] : []),
   ]
-  it.each(ways)('%o', slowExcept(0, 1), async (way) => {
+  it.each(ways)('%o', releaseExcept(0, 1), async (way) => {
     whole ??= train({ ...spec, system: 'gpipe', workers: 2, fabric: 'virtual' })
     const [base, run] = [await whole, await train({ ...spec, ...way })]
     expect(farthest(flat(run.model.values), flat(base.model.values))).toBeLessThan(1e-4)

@@ -6,7 +6,6 @@ import { data, loadModel, loadPretrained, optim, TextEmbedder, train } from '../
 import { hasHubModel } from '../hub.ts'
 import { file as onnxFile } from '../onnx-file.ts'
 import { caseOf, distance, fileOf } from '../onnx-transformers.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const root = tempFolder('from-onnx')
@@ -122,7 +121,7 @@ describe('a folder with only an ONNX file', () => {
   })
 })
 
-it('embeds texts with the ONNX file of MiniLM as with its safetensors file', { ...slow, timeout: 300_000 }, async ({ skip }) => {
+it('embeds texts with the ONNX file of MiniLM as with its safetensors file', { timeout: 300_000 }, async ({ skip }) => {
   const names = ['Xenova/all-MiniLM-L6-v2', 'sentence-transformers/all-MiniLM-L6-v2']
   for (const name of names) if (!(await hasHubModel(name))) skip()
   const vectors = []

@@ -4,7 +4,6 @@ import { Decoder } from '../../src/nn/inference/generation/decoder.ts'
 import { loadPretrained } from '../../src/nn/inference/load-pretrained.ts'
 import { loadModel, TrainedModel } from '../../src/nn/inference/trained-model.ts'
 import { hasHubModel } from '../hub.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { largestDifference } from './largest-difference.ts'
 import { changedGpt2, expected, tinyGpt2 } from './tiny-gpt2.ts'
@@ -120,7 +119,7 @@ describe('generation', () => {
     expect(largestDifference(firstLogits(narrow, vocabulary, [[5, 6, 7]])[0]!, whole)).toBeLessThan(1e-4)
   })
 
-  it('continues prompts with distilgpt2 as transformers does', { ...slow, timeout: 300_000 }, async ({ skip }) => {
+  it('continues prompts with distilgpt2 as transformers does', { timeout: 300_000 }, async ({ skip }) => {
     if (!(await hasHubModel('distilbert/distilgpt2'))) skip()
     const model = await loadPretrained('hf:distilbert/distilgpt2')
     const cases = expected.distilgpt2.greedy

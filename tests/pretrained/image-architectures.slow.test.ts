@@ -5,7 +5,6 @@ import { loadPretrained, type PretrainedOptions } from '../../src/nn/inference/l
 import type { Predictions } from '../../src/nn/predictor.ts'
 import { imagenetClasses } from '../../src/nn/pretrained/architectures/imagenet-classes.ts'
 import { hasHubModel } from '../hub.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { changedModel, expectedOutputs, picture, tinyModel } from './image-fixtures.ts'
 import { largestDifference } from './largest-difference.ts'
@@ -99,7 +98,7 @@ describe('pretrained models for images', () => {
 
   it.for(['timm/resnet18.a1_in1k', 'microsoft/resnet-50', 'facebook/dinov2-small'])(
     'computes the outputs of PyTorch for %s',
-    { ...slow, timeout: 300_000 },
+    { timeout: 300_000 },
     async (name, { skip }) => {
       if (!(await hasHubModel(name))) skip()
       const { values, labels } = await predicted(`hf:${name}`, { offline: false })

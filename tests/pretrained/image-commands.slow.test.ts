@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { data, loadModel, nn, optim, readRun, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
-import { slow } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
 import { expectedOutputs, picture, tinyModel, writePets } from './image-fixtures.ts'
 import { largestDifference } from './largest-difference.ts'
@@ -63,7 +62,7 @@ function arrange(name: string, places: Record<string, string>): string {
   return name
 }
 
-it('never trains on the test folder, and refuses a class that only that folder has', slow, async () => {
+it('never trains on the test folder, and refuses a class that only that folder has', async () => {
   const { rows } = await data.readFile(join(folder, 'pets'), { size: 4 })
   const split = await run(`--data ${arrange('two', { train: '.', test: '.' })} --split random:25% --steps 1 --out of-two`)
   expect(readRun(join(folder, 'of-two')).config.rows, split.stderr).toBeLessThan(rows)
@@ -93,12 +92,12 @@ it('writes embeddings with the name of each file', async () => {
   expect(largestDifference(values, expectedOutputs['dinov2']!)).toBeLessThan(1e-4)
 })
 
-it('predicts the same on workers', slow, async () => {
+it('predicts the same on workers', async () => {
   const args = ['predict', tinyModel('resnet'), 'pets']
   expect((await tutti(...args, '--workers', '2')).stdout).toBe((await tutti(...args)).stdout)
 })
 
-it('trains adapters with federated averaging, and predicts a CIFAR batch', slow, async () => {
+it('trains adapters with federated averaging, and predicts a CIFAR batch', async () => {
   const trained = await run('--adapt 2 --system fl-fedavg --set clients=4 --workers 2 --steps 2 --out federated')
   expect(trained.exitCode, trained.stderr).toBe(0)
   writeFileSync(join(folder, 'test_batch.bin'), new Uint8Array(3 * 3073).fill(7))
@@ -106,7 +105,7 @@ it('trains adapters with federated averaging, and predicts a CIFAR batch', slow,
   expect(stdout, stderr).toMatch(/^(test_batch\.bin,(red|blue),.*\n){3}"a, b\.png",(red|blue),.*\n$/)
 })
 
-it('leaves out a broken photo of a folder, and names it', slow, async () => {
+it('leaves out a broken photo of a folder, and names it', async () => {
   mkdirSync(join(folder, 'album'))
   writeFileSync(join(folder, 'album/a.png'), readFileSync(picture).subarray(0, 500))
   writeFileSync(join(folder, 'album/b.png'), readFileSync(picture))
@@ -115,7 +114,7 @@ it('leaves out a broken photo of a folder, and names it', slow, async () => {
   expect(stderr).toContain('left out, here 1: album/a.png')
 })
 
-it('explains each wrong input in one line', slow, async () => {
+it('explains each wrong input in one line', async () => {
   mkdirSync(join(folder, 'empty'))
   writeFileSync(join(folder, 'cut.png'), readFileSync(picture).subarray(0, 500))
   writeFileSync(join(folder, 'table.csv'), 'a,b,label\n1,2,x\n3,4,y\n')

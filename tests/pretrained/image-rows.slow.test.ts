@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import sharp from 'sharp'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { data, loadModel, loadPretrained, optim, train, type TrainedModel } from '../../dist/index.js'
-import { slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { expectedOutputs, picture, tinyModel, writePets } from './image-fixtures.ts'
 import { largestDifference } from './largest-difference.ts'
@@ -67,7 +66,7 @@ describe('images for a pretrained model', () => {
     ['dinov2', 'threads'],
     ['resnet-body', 'threads'],
     ['vit', 'mpi'],
-  ] as const)('fine-tunes %s on %s with images of another size, and saves how it reads files', slowExcept(0, 1), async (name, fabric) => {
+  ] as const)('fine-tunes %s on %s with images of another size, and saves how it reads files', async (name, fabric) => {
     const body = await loadPretrained(tinyModel(name))
     const rows = await data.readFile(pets, { size: 9 })
     const settings = { optimizer: optim.adam({ learningRate: 0.02 }), globalBatchSize: 18, until: { steps: 40 } }

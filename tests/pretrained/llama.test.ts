@@ -16,7 +16,7 @@ import { compilePartitioned } from '../../src/nn/runtime/partition/partitioned.t
 import { shorten, stepsOf } from '../../src/nn/shorten.ts'
 import { inferenceGraph, trainingGraph } from '../../src/nn/training-graph.ts'
 import { hasHubModel } from '../hub.ts'
-import { slow } from '../slow.ts'
+import { release, slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tinyModel } from './image-fixtures.ts'
 import { largestDifference } from './largest-difference.ts'
@@ -180,7 +180,7 @@ it.each([
 it.each([
   ['qwen3', 'all parameters'],
   ['llama', 'adapters'],
-])('trains %s with %s on split systems as on one worker', slow, async (family, kind) => {
+])('trains %s with %s on split systems as on one worker', release, async (family, kind) => {
   const plain = await loadPretrained(tinyModel(family))
   const model = kind === 'adapters' ? plain.adapt({ rank: 2 }) : plain
   const rows = data.fromRecords([...prompts, 'one, two'].map((text, label) => ({ text, label })))

@@ -6,7 +6,6 @@ import { runCli } from '../../dist/cli/program.js'
 import { loadPretrained, nn, TrainedModel } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { hasHubModel } from '../hub.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { farthest, reviews, tinyEncoder } from './tiny-encoders.ts'
 import { tinyGpt2 } from './tiny-gpt2.ts'
@@ -37,7 +36,7 @@ const lines = file('lines.txt', `${texts.join('\r\n')}\r\n`)
 const table = file('table.csv', `id,review,n\n${texts.map((text, row) => `00${row},"${text}",1\n`).join('')}`)
 
 describe('tutti predict with a model that reads texts', () => {
-  it('gives workers the model, and gets the same answers', slow, async () => {
+  it('gives workers the model, and gets the same answers', async () => {
     for (const args of [
       [bert, table, '--text', 'review', '--keep', 'id', '--max-tokens', '4'],
       [classifier, lines, lines],
@@ -45,7 +44,7 @@ describe('tutti predict with a model that reads texts', () => {
       expect(await predictions(...args, '--workers', '2')).toEqual(await predictions(...args))
   })
 
-  it('embeds on MPI as in one thread', slow, async () => {
+  it('embeds on MPI as in one thread', async () => {
     expect(await predictions(bert, lines, lines, '--fabric', 'mpi', '--workers', '2')).toEqual(await predictions(bert, lines, lines))
   })
 
@@ -129,7 +128,7 @@ describe('tutti predict with a model that reads texts', () => {
     }
   })
 
-  it('continues prompts with a fine-tuned model, which has learned where its texts end', slow, async () => {
+  it('continues prompts with a fine-tuned model, which has learned where its texts end', async () => {
     const stories = file(
       'stories.csv',
       `id,story\n${reviews(400)
@@ -184,7 +183,7 @@ describe('tutti predict with a model that reads texts', () => {
     expect(stderr.trimEnd().split('\n').at(-1)).toContain(message)
   })
 
-  it('classifies texts with a model from the hub', { ...slow, timeout: 300_000 }, async ({ skip }) => {
+  it('classifies texts with a model from the hub', { timeout: 300_000 }, async ({ skip }) => {
     const name = 'distilbert/distilbert-base-uncased-finetuned-sst-2-english'
     if (!(await hasHubModel(name))) skip()
     const { stdout, stderr } = await tutti('predict', `hf:${name}`, '--input', 'a quiet, moving film', '--input', 'dull and slow')

@@ -5,7 +5,6 @@ import { loadModel, loadPretrained, readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { hasData } from '../has-data.ts'
 import { hasHubModel } from '../hub.ts'
-import { slow } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
 import { reviews, tinyEncoder } from './tiny-encoders.ts'
 import { tinyGpt2 } from './tiny-gpt2.ts'
@@ -32,7 +31,7 @@ it('fine-tunes adapters, prints the licence first, resumes, and merges them', as
   await expect(loadPretrained(join(folder, 'adapted'))).rejects.toThrow('got one that tutti has saved')
 })
 
-it('predicts values in their own units with a frozen body, and continues from the run', slow, async () => {
+it('predicts values in their own units with a frozen body, and continues from the run', async () => {
   const first = await run('values', '--target', 'price', '--task', 'values', '--text', 'text', '--freeze', 'body', '--epochs', '1')
   expect(first.exitCode, first.stderr).toBe(0)
   expect(trainedOf('values')).toEqual(['head.weight', 'head.bias'])
@@ -45,19 +44,19 @@ it('predicts values in their own units with a frozen body, and continues from th
   expect(readRun(join(folder, 'stars')).summary.finalMetric).toBeLessThan(5)
 })
 
-it('teaches a language model the texts of a file without a target', slow, async () => {
+it('teaches a language model the texts of a file without a target', async () => {
   const { stdout, stderr } = await tutti('run', '--model', tinyGpt2, ...'--data reviews.csv --steps 3 --out continued'.split(' '))
   expect(stdout, stderr).toMatch(/^perplexity /m)
   expect(stderr).toContain('no licence found')
 })
 
-it('reads a .txt file line by line, with its commas', slow, async () => {
+it('reads a .txt file line by line, with its commas', async () => {
   writeFileSync(join(folder, 'lines.txt'), 'one, two\n\n12\nthree, four, five\n')
   const { stderr } = await tutti('run', '--model', tinyGpt2, ...'--data lines.txt --steps 1 --out lines'.split(' '))
   expect(readRun(join(folder, 'lines')).config.rows, stderr).toBe(3)
 })
 
-it('says that other classes need a new head, and finds a column of a file without a header by its number', slow, async () => {
+it('says that other classes need a new head, and finds a column of a file without a header by its number', async () => {
   writeFileSync(join(folder, 'bare.tsv'), `${lines.map(([id, text], row) => [row % 2, id, text].join('\t')).join('\n')}\n`)
   const flags = '--data bare.tsv --target 0 --text 2 --steps 1 --out bare'.split(' ')
   const { exitCode, stderr } = await tutti('run', '--model', tinyEncoder('distilbert'), ...flags)
@@ -65,7 +64,7 @@ it('says that other classes need a new head, and finds a column of a file withou
   expect(stderr).toContain("gets a new head, because its classes are 'bad', 'good', 'fine'")
 })
 
-it('asks for the folder of a file of weights', slow, async () => {
+it('asks for the folder of a file of weights', async () => {
   const { stderr } = await tutti('predict', join(tinyEncoder(), 'model.safetensors'), 'reviews.csv')
   expect(stderr).toContain('has only the weights of a model')
   expect(stderr).toContain(`(pass ${tinyEncoder()})`)
@@ -76,13 +75,13 @@ it.each([
   [['--data', 'reviews.csv', '--model', tinyEncoder(), '--text', 'review'], /expected one of id, text, price, got review/],
   [['--data', 'reviews.csv', '--model', 'owner/name', '--max-tokens', '9'], /write hf:owner\/name/],
   [['--data', 'reviews.csv', '--model', tinyEncoder(), '--max-tokens', '99'], /--max-tokens is out of range — expected 3 to 40/],
-])('refuses %j in one line', slow, async (flags, message) => {
+])('refuses %j in one line', async (flags, message) => {
   const { exitCode, stderr } = await tutti('run', ...flags)
   expect(exitCode).toBeGreaterThan(0)
   expect(stderr.trim().split('\n').at(-1)).toMatch(message)
 })
 
-it('fine-tunes MiniLM on real news stories', { ...slow, timeout: 300_000 }, async ({ skip }) => {
+it('fine-tunes MiniLM on real news stories', { timeout: 300_000 }, async ({ skip }) => {
   const name = 'sentence-transformers/all-MiniLM-L6-v2'
   if (!(await hasData('r8')) || !(await hasHubModel(name))) skip()
   const [file] = (await whereIs('r8')).paths

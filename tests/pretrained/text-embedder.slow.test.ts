@@ -21,7 +21,7 @@ import {
 import { tutti } from '../cli/run-command.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { hasHubModel } from '../hub.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { SmallHub } from '../small-hub.ts'
 import { embeddingWidth, encoderFiles, reviews, reviewsCsv, writeEncoder } from './embedding-rows.ts'
 
@@ -133,13 +133,13 @@ describe('TextEmbedder', () => {
     expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('without preprocessing'), expect.anything())
   })
 
-  it('works on the workers of a search', slow, async () => {
+  it('works on the workers of a search', release, async () => {
     const search = await new GridSearchCV({ estimator: pipelineOf(model), paramGrid: { C: [1e-6, 100] }, cv: 2 }).fit(table, { workers: 2 })
     expect(search.bestParams_).toEqual({ C: 100 })
   })
 })
 
-it('autofit embeds each text once, before the search', slow, async () => {
+it('autofit embeds each text once, before the search', async () => {
   // The weights are freed after the embedding, and then removed, so a second embedding of any text would fail.
   const own = writeEncoder(at('once'))
   const onEvent = (): void => rmSync(join(own, 'config.json'), { force: true })
@@ -150,7 +150,6 @@ it('autofit embeds each text once, before the search', slow, async () => {
 
 it.each([{ estimator: 'logistic-regression' }, { estimators: ['logistic-regression'], trials: 1 }])(
   'autofit embeds the right column after a split by groups: %j',
-  slow,
   async (options) => {
     const rows = reviews(120).map((row, at) => ({ shop: at % 7, ...row }))
     const best = await autofit(data.fromRecords(rows, { target: 'label' }), { ...options, embed: model, split: 'by:shop', workers: 1 })
@@ -176,7 +175,7 @@ describe('tutti fit --embed', () => {
     expect(predicted((await runCommand(['predict', at('run'), at('new.csv')])).stdout)).toEqual(expected)
   })
 
-  it('searches with workers, explains the result, and says why there is no ONNX file', slow, async () => {
+  it('searches with workers, explains the result, and says why there is no ONNX file', release, async () => {
     const search = ['--estimator', 'logistic-regression,svm', '--trials', '4', '--workers', '2']
     const fitted = await tutti(...fit, ...search, '--embed', model, '--out', at('best'))
     expect(fitted.exitCode).toBe(0)
@@ -186,7 +185,7 @@ describe('tutti fit --embed', () => {
     expect(explained).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('text') })
   })
 
-  it('embeds the named columns, also for an estimator that needs positive numbers', slow, async () => {
+  it('embeds the named columns, also for an estimator that needs positive numbers', async () => {
     writeFileSync(at('short.csv'), readFileSync(csv, 'utf8').replaceAll(/^(\w+ ){5}/gm, ''))
     const flags = [
       'fit',
@@ -225,7 +224,7 @@ describe('tutti fit --embed', () => {
 
 const realName = 'sentence-transformers/all-MiniLM-L6-v2'
 
-it('embeds by meaning with a real encoder', { ...slow, timeout: 300_000 }, async ({ skip }) => {
+it('embeds by meaning with a real encoder', { timeout: 300_000 }, async ({ skip }) => {
   if (!(await hasHubModel(realName))) skip()
   const embedder = new TextEmbedder()
   const { values } = embedder.fitTransform(['A man is eating food.', 'Someone has a meal.', 'The stock market fell.']).features

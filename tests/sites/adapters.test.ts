@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { data as datasets, loadModel, loadPretrained, openGroup, optim, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { reviews, tinyEncoder } from '../pretrained/tiny-encoders.ts'
-import { slow } from '../slow.ts'
+import { release, slow, slowSample } from '../slow.ts'
 import { useClinics } from './clinics.ts'
 import { writeTable } from './patients.ts'
 
@@ -43,7 +43,7 @@ describe('adapters between sites', slow, () => {
   it.each([
     ['local', 120],
     ['fl-secagg', 20],
-  ])('%s learns, and sums only the trained parameters', async (system, steps) => {
+  ])('%s learns, and sums only the trained parameters', slowSample(0), async (system, steps) => {
     now.sites.left[0].length = 0
     const { data, run } = await trained(system, steps)
     expect(await data.score(run.model)).toBeGreaterThan(0.9)
@@ -55,7 +55,7 @@ describe('adapters between sites', slow, () => {
     expect(JSON.stringify(now.sites.left[0].filter((each) => 'type' in each))).not.toMatch(/film|story/)
   })
 
-  it('trains adapters with tutti run --group', async () => {
+  it('trains adapters with tutti run --group', release, async () => {
     const out = join(now.root, 'run')
     const flags = [
       '--data',
@@ -88,7 +88,7 @@ describe('adapters between sites', slow, () => {
       return now.sites.rules(rank, (rules) => Object.assign(rules, { tables: { pairs }, models: [llama] }))
     }
 
-    it('learn the answers of all sites with tutti run --group', async () => {
+    it('learn the answers of all sites with tutti run --group', release, async () => {
       using _north = offer(0)
       using _east = offer(1)
       using _south = offer(2)
@@ -159,7 +159,7 @@ describe('adapters between sites', slow, () => {
       ['lists', [], (row) => ({ prompt: chat(`${row}`, '').slice(0, 1), completion: row })],
     ]
 
-    it.each(forms)('read %s as in one place', async (name, flags, rowAt) => {
+    it.each(forms)('read %s as in one place', release, async (name, flags, rowAt) => {
       const [base, out] = [join(now.root, `llama-${name}`), join(now.root, name)]
       cpSync(llama, base, { recursive: true })
       if (name === 'tools') writeFileSync(join(base, 'chat_template.jinja'), template)
@@ -172,7 +172,7 @@ describe('adapters between sites', slow, () => {
       expect((await (await now.group.table(name)).score(model)) / perplexity).toBeCloseTo(1, 5)
     })
 
-    it.each(['bsp', 'local'])('take the step of pooled rows with %s, although their answers differ in length', async (system) => {
+    it.each(['bsp', 'local'])('take the step of pooled rows with %s, although their answers differ in length', release, async (system) => {
       const rows = words.map((prompt, rank) => ({ prompt, completion: 'a'.repeat(1 + 4 * rank) }))
       using _ = offerRows('uneven', llama, (__, rank) => rows[rank])
       const model = (await loadPretrained(llama, { maxTokens: 16 })).adapt({ rank: 2 })

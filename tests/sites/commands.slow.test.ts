@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
-import { slow } from '../slow.ts'
+import { release, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { useGroupCommands } from './clinics.ts'
 import { cellsOf, countRowsIn, header, markedRows } from './find-rows.ts'
@@ -28,13 +28,13 @@ async function expectRunFolder(command: string[], estimator: string, title: stri
   return stderr
 }
 
-it('tutti group demo writes the run folder of a private fit that tutti predict reads', slow, async () => {
+it('tutti group demo writes the run folder of a private fit that tutti predict reads', async () => {
   const demo = ['group', 'demo', ...table, '--by', 'clinic', '--target', 'stroke', '--epsilon', '8']
   const notes = await expectRunFolder(demo, 'logistic-regression', 'Predicting stroke', 'east, north and south')
   expect(notes).toContain('started 3 sites: east (300 rows), north (300 rows), south (300 rows)')
 })
 
-it('the run folder of a group has no row', slow, async () => {
+it('the run folder of a group has no row', async () => {
   const marked = [0, 1].map((site) => markedRows(site, 10))
   const cells = marked.flatMap((own, site) => own.map((row) => [...cellsOf(row), site]))
   const [file, out] = [writeTable(root, 'marked.csv', cells, [...header, 'site']), join(root, 'marked')]
@@ -61,7 +61,7 @@ it('the run folder of a group has no row', slow, async () => {
   expect(await rowsLeftBy('fit')).toBeGreaterThan(50)
 })
 
-describe('with running sites', slow, () => {
+describe('with running sites', () => {
   const now = useGroupCommands()
   const atSites = ['--group', 'demo', '--data', 'patients']
 
@@ -69,11 +69,11 @@ describe('with running sites', slow, () => {
     ['hist-gradient-boosting', 'stroke', ['--set', 'max-iter=2', '--set', 'max-leaf-nodes=4'], 'Predicting stroke'],
     ['ridge', 'cost', ['--no-refit'], 'Predicting cost'],
     ['k-means', 'stroke', ['--set', 'n-clusters=3'], 'Model of'],
-  ])('tutti fit --group writes a run folder of %s that tutti predict reads', async (estimator, target, more, title) => {
+  ])('tutti fit --group writes a run folder of %s that tutti predict reads', slowSample(0), async (estimator, target, more, title) => {
     await expectRunFolder(['fit', ...atSites, '--target', target, ...more], estimator, title, 'north, east and south')
   })
 
-  it('tutti fit --group is interrupted, and resumed to the same model', async () => {
+  it('tutti fit --group is interrupted, and resumed to the same model', release, async () => {
     const { sites } = now
     sites.left[0].length = 0
     const [whole, out] = [join(root, 'whole'), join(root, 'stopped')]
@@ -89,7 +89,7 @@ describe('with running sites', slow, () => {
     expect((await tutti('predict', out, table[1])).stdout).toBe((await tutti('predict', whole, table[1])).stdout)
   })
 
-  it('tutti run --group trains and scores a network, and is resumed after an interrupt', async () => {
+  it('tutti run --group trains and scores a network, and is resumed after an interrupt', release, async () => {
     const out = join(root, 'diloco')
     const flags = [...atSites, '--target', 'stroke', '--ignore', 'cost', '--system', 'diloco', '--set', 'inner-steps=5']
     const command = startCommand(['run', ...flags, '--steps', '150', '--checkpoint-every-seconds', '0.01', '--out', out])

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import * as tutti from '../../dist/index.js'
 import { freePort, type LocalGroup, type SiteProcesses, startSites } from '../../dist/sites/local-group.js'
-import { slow } from '../slow.ts'
+import { slow, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { formClinics, program, RunningSites } from './clinics.ts'
 import { columns, patients } from './patients.ts'
@@ -93,7 +93,7 @@ describe('a run between sites', slow, () => {
     ['bsp', 'a cut link', network('bsp'), () => relay.cut()],
     ['local', 'a cut link', network('local'), () => relay.cut()],
     ['diloco', 'a cut link', network('diloco', { innerSteps: 4 }), () => relay.cut()],
-  ])('by %s survives %s', async (_, __, run, fault) => {
+  ])('by %s survives %s', slowSample(0), async (_, __, run, fault) => {
     const unbroken = await run({})
     let hasStruck = false
     function onEvent(event: tutti.RunEvent): void {

@@ -1,7 +1,7 @@
 /** Training between sites gives the models of training on all rows in one place. */
 import { beforeAll, describe, expect, it } from 'vitest'
 import * as tutti from '../../dist/index.js'
-import { slow, slowExcept } from '../slow.ts'
+import { slow, slowExcept, slowSample } from '../slow.ts'
 import { useClinics } from './clinics.ts'
 import { patients, rareTown, writeTable } from './patients.ts'
 
@@ -96,7 +96,7 @@ describe('estimators that differ in bins or in the order of rows', slow, () => {
     ['LogisticRegression', { maxIter: 20 }, 'stroke', 'fl-fedavg'],
     ['MLPClassifier', { hiddenLayerSizes: [16], maxIter: 30, learningRateInit: 0.02 }, 'stroke', undefined],
     ['MLPRegressor', { hiddenLayerSizes: [16], maxIter: 50, learningRateInit: 0.02 }, 'cost', 'fl-fedprox'],
-  ])('%s with %o scores %s as with pooled rows', async (name, options, target, system) => {
+  ])('%s with %o scores %s as with pooled rows', slowSample(0), async (name, options, target, system) => {
     const { atSites, all, fresh } = await tables(target)
     const pipeline = () => new Pipeline(['auto', make(name, options)])
     const own = await pipeline().fit(atSites, system ? { system } : {})
@@ -119,7 +119,7 @@ async function accuracyOf(model: tutti.TrainedModel, rows: tutti.Dataset): Promi
 }
 
 describe('networks', slow, () => {
-  it.each(['bsp', 'local', 'diloco', 'fl-secagg'])('%s scores as one worker with pooled rows', async (system) => {
+  it.each(['bsp', 'local', 'diloco', 'fl-secagg'])('%s scores as one worker with pooled rows', slowSample(0), async (system) => {
     const { atSites, all, fresh } = await tables('stroke')
     const model = (columns: number, outputs: number) => tutti.nn.mlp([columns, 16, outputs])
     const spec = { model, prepare: 'auto' as const, optimizer: tutti.optim.adam({ learningRate: 0.01 }), until: { epochs: 10 } }

@@ -4,7 +4,7 @@ import { sparseFeatures, withoutZeros } from '../../src/data/sparse.ts'
 import { KMeans, MiniBatchKMeans } from '../../dist/estimators/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { asLazy, asSparse, groupedRows, isLazy, resumed } from './grouped-rows.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { releaseExcept } from '../slow.ts'
 
 // Each of two workers has several windows.
 const floats = groupedRows(16_003, 18)
@@ -30,7 +30,7 @@ it.each([
   ['KMeans with an empty cluster', 'virtual', lloyd({ init: values.slice(0, 5 * 18).fill(9, 0, 18) }), floats, weighted],
   ['MiniBatchKMeans', 'threads', batches({ batchSize: 9000, maxIter: 3 }), floats, {}],
   ['MiniBatchKMeans with weights', mpi, batches(), floats, weighted],
-] as const)('%s on %s: passes give the same centres, and the dataset stays lazy', slowExcept(1), async (_, fabric, model, data, how) => {
+] as const)('%s on %s: passes give the same centres, and the dataset stays lazy', releaseExcept(1), async (_, fabric, model, data, how) => {
   const lazy = await asLazy(data)
   const expected = await model.clone().fit(data, { ...how, ...alone })
   expectSame(await model.fit(lazy, { ...how, fabric, workers: 2, passes: true }), expected)
@@ -43,21 +43,21 @@ it.each([
   ['float64', doubles],
   ['bytes', bytes],
   ['rows with many zeros', thin],
-])('passes over %s give the same centres', slowExcept(1), async (_, data) => {
+])('passes over %s give the same centres', async (_, data) => {
   expectSame(await lloyd().fit(data, { ...alone, passes: true }), await lloyd().fit(data, alone))
 })
 
 it.each([
   ['KMeans', () => lloyd({ k: 40, maxIter: 60, tol: 0 })],
   ['MiniBatchKMeans', () => batches({ maxIter: 8, maxNoImprovement: 0 })],
-])('%s resumes an interrupted run in passes', slow, async (_, create) => {
+])('%s resumes an interrupted run in passes', async (_, create) => {
   expectSame(await resumed<KMeans | MiniBatchKMeans>((how) => create().fit(floats, how)), await create().fit(floats, alone))
 })
 
 it.each([
   ['KMeans', lloyd],
   ['MiniBatchKMeans', batches],
-])('%s gives the same results for sparse rows with 100,000 columns', slow, async (_, create) => {
+])('%s gives the same results for sparse rows with 100,000 columns', async (_, create) => {
   const wide = await asSparse(thin, 100_000)
   const [model, expected] = [await create().fit(wide, { ...alone, workers: 2 }), await create().fit(thin, alone)]
   expect(model.labels_).toEqual(expected.labels_)
@@ -75,7 +75,7 @@ it('sparse timestamps keep their precision in predict and score', async () => {
 })
 
 describe('MiniBatchKMeans.partialFit', () => {
-  it('keeps each centre at the weighted mean of its rows, also after saving', slow, async () => {
+  it('keeps each centre at the weighted mean of its rows, also after saving', async () => {
     const first = await new MiniBatchKMeans({ k: 2, init: [[0], [10]] }).partialFit([[1], [3], [12]])
     expect([...first.clusterCenters_, first.inertia_]).toEqual([2, 12, 2])
     const model = first.clone().fromBytes(first.toBytes(), 'model')
@@ -84,7 +84,7 @@ describe('MiniBatchKMeans.partialFit', () => {
     expect([...model.labels_]).toEqual([1, 0])
   })
 
-  it('gives the same centres for dense, lazy and sparse blocks', slow, async () => {
+  it('gives the same centres for dense, lazy and sparse blocks', async () => {
     const expected = await batches().partialFit(thin)
     const lazy = await asLazy(thin)
     for (const block of [lazy, await asSparse(thin)]) expectSame(await batches().partialFit(block), expected)

@@ -5,7 +5,7 @@ import { readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { writeSales } from './sales.ts'
-import { slow } from '../slow.ts'
+import { release, slowSample } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
 
 const folder = workingFolder('size')
@@ -34,7 +34,7 @@ it('run counts the values of a step against --memory, and fits with the advised 
   expect((await run(`${train} --micro-batches 16`)).exitCode).toBe(0)
 })
 
-it('fit --resume continues after a lost worker', slow, async () => {
+it('fit --resume continues after a lost worker', release, async () => {
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1000')
   writeSales(join(folder, 'sales.csv'), 5000)
   const fit = 'fit --estimator hist-gradient-boosting --data sales.csv --set max-iter=40 --workers 2 --fabric threads'
@@ -49,7 +49,6 @@ it('fit --resume continues after a lost worker', slow, async () => {
 
 it.each(['fit --estimator random-forest', 'run --system fl-fedavg --workers 2'])(
   '%s rejects a huge file by its first rows',
-  slow,
   async (command) => {
     // Only the start of the file is valid, so a command that read on would fail in another way.
     truncateSync(writeSales(join(folder, 'huge.csv'), 400_000), 2e10)
@@ -63,7 +62,7 @@ it.each(['fit --estimator random-forest', 'run --system fl-fedavg --workers 2'])
 
 it.each(['fit --estimator logistic-regression', 'fit --estimator k-means --set k=2', 'run --steps 20 --model mlp:4'])(
   '%s keeps 20 GB of zeros sparse',
-  slow,
+  slowSample(1),
   async (command) => {
     const line = (row: number): string => `${row % 2} ${1 + (row % 2)}:1 ${100_000 - row}:0.5\n`
     writeFileSync(join(folder, 'wide.svm'), Array.from({ length: 50_000 }, (_, row) => line(row)).join(''))

@@ -22,7 +22,7 @@ import {
   SGDRegressor,
   TruncatedSVD,
 } from '../../dist/estimators/index.js'
-import { slow, slowUnless } from '../slow.ts'
+import { release, releaseUnless, slowSample } from '../slow.ts'
 import { widthOf } from '../../src/data/sparse.ts'
 
 process.env['TUTTI_SCRATCH_ABOVE'] = '0'
@@ -123,7 +123,7 @@ describe.each(cases)('%s', (name, make, data, wanted) => {
 
   it(
     `learns in passes on ${fabric} what it learns in memory, and does not load the dataset`,
-    slowUnless(fabric === 'virtual'),
+    releaseUnless(fabric === 'virtual'),
     async () => {
       const expected = answers(await make().fit(data, { ...how, ...here }), data)
       const lazy = await onDisk(data)
@@ -134,7 +134,7 @@ describe.each(cases)('%s', (name, make, data, wanted) => {
     },
   )
 
-  it('learns from a sparse file without loading it', slowUnless(fabric === 'virtual'), async () => {
+  it('learns from a sparse file without loading it', async () => {
     const thin = data.classes ? thinClasses : thinValues
     const sparse = await sparseOnDisk(thin)
     expect(distance(answers(await make().fit(sparse, here), sparse), answers(await make().fit(thin, here), thin))).toBeLessThan(1e-6)
@@ -142,7 +142,7 @@ describe.each(cases)('%s', (name, make, data, wanted) => {
   })
 })
 
-it.each(cases.filter(([, make]) => 'partialFit' in make()))('%s takes lazy blocks in partialFit', async (_, make, data) => {
+it.each(cases.filter(([, make]) => 'partialFit' in make()))('%s takes lazy blocks in partialFit', slowSample(0), async (_, make, data) => {
   const learn = async (rows: Dataset) =>
     answers(await (make() as GaussianNB).partialFit(rows, { sampleWeight: sampleWeight.subarray(0, rows.rows) }), data)
   const [lazy, thin] = [await onDisk(data), data.classes ? thinClasses : thinValues]
@@ -165,12 +165,12 @@ it('multiplies wide rows natively in passes, too', async () => {
   expect(await variances(true)).toEqual(await variances(false))
 })
 
-describe('SGD on rows that are sorted by class', slow, () => {
+describe('SGD on rows that are sorted by class', () => {
   // Two shuffled windows, and a third one that is shorter than a block.
   const sorted = sortedRows(247_100, 16)
   const make = (shuffle = true) => new SGDClassifier({ maxIter: 2, alpha: 1e-3, shuffle })
 
-  it('is as accurate in passes and in partialFit as in memory', async () => {
+  it('is as accurate in passes and in partialFit as in memory', release, async () => {
     const expected = (await make().fit(sorted, here)).score(classes)
     expect(expected).toBeGreaterThan(0.8)
     expect((await make().fit(await onDisk(sorted), { ...here, passes: true })).score(classes)).toBeGreaterThan(expected - 0.01)
@@ -185,7 +185,7 @@ describe('SGD on rows that are sorted by class', slow, () => {
 it.each([
   ['SGDClassifier', () => new SGDClassifier({ maxIter: 80, tol: null })],
   ['IncrementalPCA', () => new IncrementalPCA({ nComponents: 2, batchSize: 40 })],
-])('%s resumes an interrupted run in passes', async (name, make) => {
+])('%s resumes an interrupted run in passes', release, async (name, make) => {
   const [data, out, stop] = [await onDisk(classes), join(folder, name), new AbortController()]
   const how = { ...here, workers: 2, passes: true }
   const onEvent: FitOptions['onEvent'] = ({ type }) => (type === 'step' ? stop.abort(new Error('interrupted')) : undefined)
@@ -196,7 +196,7 @@ it.each([
   expect(resumed.toBytes()).toEqual((await make().fit(data, how)).toBytes())
 })
 
-describe.skipIf(!hasMpi())('no MPI process loads all rows of a large dataset', slow, () => {
+describe.skipIf(!hasMpi())('no MPI process loads all rows of a large dataset', () => {
   const how = { fabric: 'mpi', workers: 2 } as const
 
   it('SGD trains in passes', async () => {

@@ -4,6 +4,7 @@ import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { autofit, crossValidate, data, GaussianNB, Pipeline, Ridge, readRun } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { workingFolder } from '../working-folder.ts'
+import { release, slowSample } from '../slow.ts'
 
 const folder = workingFolder('judging')
 const file = join(folder, 'sorted.csv')
@@ -34,7 +35,7 @@ it.each([
   '--estimator gaussian-nb --target kind --ignore flag',
   '--estimator ridge --target price --weight share',
   '--estimator k-neighbors --target kind',
-])('judges the splits like a table in memory: %s', async (flags) => {
+])('judges the splits like a table in memory: %s', slowSample(1), async (flags) => {
   async function findings(workers: number) {
     const { accuracy, confusion, r2, mae, interval, verdict, importances, warnings } = await fitWith(
       `${flags} --no-refit --workers ${workers}`,
@@ -59,7 +60,7 @@ it('counts the clusters of all splits, and finds their rare rows', async () => {
   expect(rare[0].rows[0][2]).toBe(1)
 })
 
-it('searches with groups and weights, and records the stages', async () => {
+it('searches with groups and weights, and records the stages', release, async () => {
   asLarge()
   const { stages, r2, modelRows } = await fitWith('--estimator ridge --trials 1 --target price --weight share --split by:shop --workers 2')
   expect([r2 > 0.9, modelRows]).toEqual([true, 4000])

@@ -5,6 +5,7 @@ import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { columnMoments } from '../../dist/data/standardise.js'
 import * as tutti from '../../dist/index.js'
 import { tempFolder } from '../temp-folder.ts'
+import { release, slowSample } from '../slow.ts'
 
 const { data, Pipeline, Ridge } = tutti
 const file = join(tempFolder('passes'), 'table.csv')
@@ -80,13 +81,13 @@ it.each([
   ['values', new Ridge()],
   ['no target', new tutti.KMeans({ nClusters: 2 })],
   ['values', new tutti.GaussianMixture()],
-] as const)('scores on the workers: %s (%#)', async (kind, model) => {
+] as const)('scores on the workers: %s (%#)', slowSample(1), async (kind, model) => {
   await model.fit(await data.readFile(file, columns[kind]))
   // Preprocessing looks at the first 1024 rows, which have 20 bytes each.
   await expectOnWorkers(kind, (rows) => model.score(rows), model instanceof Pipeline ? 1024 * 20 : 0)
 })
 
-it.each(['rocAuc', 'f1Macro'] as const)('reads only the target for %s', async (scoring) => {
+it.each(['rocAuc', 'f1Macro'] as const)('reads only the target for %s', release, async (scoring) => {
   const search = new tutti.GridSearchCV({ estimator: new tutti.GaussianNB(), paramGrid: { varSmoothing: [1e-9] }, cv: 2, scoring })
   await search.fit(await data.readFile(file, columns.classes))
   await expectOnWorkers('classes', (rows) => search.score(rows), 4 * numRows)

@@ -17,7 +17,7 @@ import {
 } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { writeSales } from './sales.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept, slowSample } from '../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-size-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -37,8 +37,8 @@ const network = {
   driver: 'onnxruntime',
 } as const
 
-describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s features', slow, (kind) => {
-  it('fit the same pipeline as threads do', async () => {
+describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s features', (kind) => {
+  it('fit the same pipeline as threads do', release, async () => {
     const pipeline = new Pipeline(['auto', new LogisticRegression()])
     for (const rows of [onDisk[kind], inMemory[kind]]) {
       const expected = (await pipeline.fit(rows, { workers: 2 })).toBytes()
@@ -56,7 +56,7 @@ describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s
     expect((await byClass.fit(onDisk[kind], how)).estimator_.coef_).toEqual(byRow.estimator_.coef_)
   })
 
-  it('get the preprocessing instead of the rows, and train on their own rows', async () => {
+  it('get the preprocessing instead of the rows, and train on their own rows', slowSample(1), async () => {
     const spec = { ...network, data: onDisk[kind], workers: 2, fabric: 'mpi' } as const
     expect(serialize(planTraining(spec).job).length).toBeLessThan(50_000)
     const run = await train(spec)
@@ -80,7 +80,7 @@ describe('a network in passes over a sorted file', () => {
 
   it.each([...spreads, ...(hasMpi() ? [{ workers: 4, fabric: 'hybrid' } as const] : [])])(
     'is as accurate as in memory: %j',
-    slowExcept(0),
+    releaseExcept(0),
     async (spread) => {
       const run = await train({ ...spec, ...spread })
       expect(run.config.options['inPasses']).toBe(true)
@@ -88,7 +88,7 @@ describe('a network in passes over a sorted file', () => {
     },
   )
 
-  it('resumes in the middle of a pass, with the same result', slow, async () => {
+  it('resumes in the middle of a pass, with the same result', async () => {
     const out = join(folder, 'resumed')
     await train({ ...spec, until: { steps: 123 }, out })
     const resumed = await train({ ...spec, passes: false, resume: out })
@@ -118,7 +118,7 @@ it('wrong limits are rejected with one line', async () => {
   await expect(forest.fit(onDisk.dense, { passes: true })).rejects.toThrow(/^passes: rf-dist .* cannot train in passes/)
 })
 
-it.skipIf(!hasMpi())('processes see changes to the arrays between two fits', slow, async () => {
+it.skipIf(!hasMpi())('processes see changes to the arrays between two fits', async () => {
   const features = Float32Array.from({ length: 1000 }, (_, row) => row / 8)
   const rows = data.fromArrays({ features, shape: [1000, 1], target: features.map((x) => 2 * x) })
   const slope = async () => (await new LinearRegression().fit(rows, { workers: 2, fabric: 'mpi' })).coef_[0]

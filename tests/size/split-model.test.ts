@@ -8,14 +8,14 @@ import { data, loadModel, nn, optim, readRun, train, TrainedModel } from '../../
 import { dist, hasMpi } from '../contracts/built.ts'
 import { hostsWith, yielding } from '../hosts/cluster-run.ts'
 import { canHaveHosts } from '../hosts/launch-on.ts'
-import { slow } from '../slow.ts'
+import { release } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { initialise } from '../../dist/nn/initialise.js'
 
 const MiB = 2 ** 20
 const execute = promisify(execFile)
 
-describe.skipIf(process.platform !== 'linux')('a large split model', { ...slow, timeout: 240_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a large split model', { ...release, timeout: 240_000 }, () => {
   const folder = tempFolder('split-model')
   const [file, table, peakScript] = [join(folder, 'wide.onnx'), join(folder, 'rows.csv'), join(folder, 'peak.cjs')]
   const model = nn.mlp([2, ...Array<number>(17).fill(1448), 2])

@@ -13,7 +13,7 @@ import { layOutPairs } from '../../src/systems/trees/parts/pair-site.ts'
 import { countBytes } from '../../src/base/memory/allocate.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { asLazy, groupedRows, isLazy, resumed } from './grouped-rows.ts'
-import { slow, slowExcept } from '../slow.ts'
+import { release, releaseExcept } from '../slow.ts'
 
 // Each of two workers has several windows. Column 0 holds categories, and some rows are held out.
 const classes = groupedRows(12_003, 18, (value, at) => (at % 31 === 0 ? Number.NaN : at % 18 === 0 ? Math.floor(8 * value) : value))
@@ -36,7 +36,7 @@ it.each([
     { systemOptions: { parallel: 'columns' } },
   ],
   ['huber', 'virtual', new GradientBoostingRegressor({ nEstimators: 3, loss: 'huber' }), values, weighted],
-] as const)('%s on %s: a lazy dataset stays lazy, and gives the same trees', slowExcept(2), async (_, fabric, estimator, data, how) => {
+] as const)('%s on %s: a lazy dataset stays lazy, and gives the same trees', releaseExcept(2), async (_, fabric, estimator, data, how) => {
   const lazy = await asLazy(data)
   const expected = await estimator.clone().fit(data, { ...how, ...alone })
   await estimator.fit(lazy, { ...how, fabric, workers: 2 })
@@ -55,14 +55,14 @@ it('an isolation forest finds the same threshold for a lazy dataset', async () =
 it.each([
   [DecisionTreeClassifier, classes],
   [DecisionTreeRegressor, values],
-] as const)('copies of deep nodes do not change a tree (%#)', async (Tree, data) => {
+] as const)('copies of deep nodes do not change a tree (%#)', release, async (Tree, data) => {
   const lazy = await asLazy(data)
   const expected = await new Tree({ maxDepth: 9, maxLeafNodes: 512 }).fit(data, alone)
   expect((await new Tree({ maxDepth: 9 }).fit(lazy, alone)).predict(data)).toEqual(expected.predict(data))
   expect(isLazy(lazy)).toBe(true)
 })
 
-it('an interrupted run in passes resumes', slow, async () => {
+it('an interrupted run in passes resumes', async () => {
   const create = () => new HistGradientBoostingRegressor({ maxIter: 30, earlyStopping: false })
   const model = await resumed((how) => create().fit(values, how))
   expect(model.toBytes()).toEqual((await create().fit(values, alone)).toBytes())

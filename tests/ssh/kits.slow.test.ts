@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { skipsWithout } from '../skips-without.ts'
 import { bare, hasSshHosts, prepared, SshHosts } from './ssh-hosts.ts'
+import { release } from '../slow.ts'
 
 const openMpi5 = fileURLToPath(new URL('../../.build/openmpi', import.meta.url))
 const kits = '.cache/tutti/kits'
@@ -32,7 +33,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     onTestFinished(async () => void (await hosts.root(host, `rm /usr/local/bin/${program}`)))
   }
 
-  it('reports all problems at once, and accepts no host key', async () => {
+  it('reports all problems at once, and accepts no host key', release, async () => {
     const aliases = 'Host stranger\n HostName b\n UserKnownHostsFile ~/new-keys\nHost far.away\n HostName c\n User other\n Port 2222\n'
     await hosts.write('a', '.ssh/config', aliases)
     await replace('b', 'uname', 'echo Linux riscv64')
@@ -49,14 +50,14 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(await hosts.output('a', 'ls')).not.toMatch(/new-keys|ran/)
   })
 
-  it('sends nothing with --no-kit, and names what each host lacks', async () => {
+  it('sends nothing with --no-kit, and names what each host lacks', release, async () => {
     const { code, stderr, stdout } = await hosts.run('a', `${train} --workers 2 --hosts b,c --no-kit`)
     expect(code).toBe(1)
     expect(stdout + stderr).toMatch(/b cannot run tutti .* no Node .* no tutti .* no Open MPI .*--no-kit\); c cannot run tutti/)
     expect(await hosts.output('b', 'ls -A')).not.toContain('.cache')
   })
 
-  it('leaves nothing after a cut or damaged transfer', async () => {
+  it('leaves nothing after a cut or damaged transfer', release, async () => {
     await replace('b', 'head', '/usr/bin/head -c 100000; pkill -n sshd')
     await replace('c', 'head', '/usr/bin/head "$@" >/dev/null; echo other bytes')
     // The driver drops an archive that may be damaged, and packing it again would take long.
@@ -68,7 +69,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     await hosts.output('a', `ln *.tgz ${kits}`)
   })
 
-  it('explains a full disk, a quota and a folder that may hold no programs', async () => {
+  it('explains a full disk, a quota and a folder that may hold no programs', release, async () => {
     await hosts.root('b', 'mount -t tmpfs -o size=20m tmpfs /mnt')
     await hosts.root('c', 'mount -t tmpfs -o noexec tmpfs /mnt')
     expect((await doctor('--hosts b', 'TUTTI_KITS=/mnt'))['b']).toMatch(/free in \/mnt\/tutti-kits, got 20.* MiB .*TUTTI_KITS/)
@@ -80,7 +81,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(await hosts.output('b', 'ls /mnt/tutti-kits')).toBe('lock\n')
   })
 
-  it('trains with dots, accounts, aliases, tcsh and an odd home, and keeps the last two kits', async () => {
+  it('trains with dots, accounts, aliases, tcsh and an odd home, and keeps the last two kits', release, async () => {
     await hosts.root('a', 'echo 127.0.1.1 me.lab.test >>/etc/hosts; rm /home/user/.ssh/authorized_keys')
     await hosts.output('c', 'usermod -s /usr/bin/tcsh -m -d "$(cat)" other', { as: 'root', input: oddHome })
     await hosts.output('b', `mkdir ${kits}/kit-{older,old} && touch -d yesterday ${kits}/kit-older && echo 'printf Welcome' >.bashrc`)
@@ -91,7 +92,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     await expect.poll(() => hosts.left(), { timeout: 30_000 }).toEqual([])
   })
 
-  it('names a firewall before it sends anything, and replaces only a kit that has lost a file', async () => {
+  it('names a firewall before it sends anything, and replaces only a kit that has lost a file', release, async () => {
     const rules = 'iif lo accept; ct state established accept; tcp dport { 22, 2222 } accept; th dport 50000-50030 accept'
     for (const host of hosts.names)
       await hosts.root(host, `echo 'table ip wall { chain in { type filter hook input priority 0; policy drop; ${rules}; }; }' | nft -f -`)
@@ -125,7 +126,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(await running.ended).toMatchObject({ code: 130, stderr: expect.not.stringContaining('sending') })
   })
 
-  it('fits a large table through these ports, which needs two starts of mpirun at once', async () => {
+  it('fits a large table through these ports, which needs two starts of mpirun at once', release, async () => {
     for (const host of hosts.names) await hosts.root(host, 'ip link delete dead')
     await hosts.write('a', '/shared/table.csv', readFileSync(new URL('../../examples/customers.csv', import.meta.url)))
     const fit = 'tutti fit /shared/table.csv --target stays --estimator logistic-regression --no-refit --json'
@@ -133,12 +134,12 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(JSON.parse(printed).accuracy).toBeGreaterThan(0.6)
   })
 
-  it.skipIf(skipsWithout('Open MPI 5', existsSync(openMpi5)))('sends Open MPI 5, too', async () => {
+  it.skipIf(skipsWithout('Open MPI 5', existsSync(openMpi5)))('sends Open MPI 5, too', release, async () => {
     await hosts.output('a', `PATH=/opt/mpi5/bin:$PATH TUTTI_ONEDNN=off ${train} --workers 2 --hosts a,user@b.lab.test --ports 50000-50030`)
     expect(await hosts.output('b', `ls ${kits}/*/bin`)).toContain('prted')
   })
 
-  it('removes all that it has sent', async () => {
+  it('removes all that it has sent', release, async () => {
     await expect.poll(() => hosts.left(), { timeout: 30_000 }).toEqual([])
     const lines = await doctor('--hosts b,far.away --remove-kits')
     for (const name of ['b', 'far.away']) expect(lines[name]).toMatch(/^ok: removed \d+ MiB from /)

@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { shellWord } from '../../src/base/text/shell-word.ts'
 import { skipsWithout } from '../skips-without.ts'
 import { hasSshHosts, SshHosts, withSlurm } from './ssh-hosts.ts'
+import { release } from '../slow.ts'
 
 /** The workers mostly wait for the simulated network, so they leave the cores to other tests. */
 const endless = 'run --workload mlp/waveform --rows 500 --steps 1000000 --network 100ms:100mb --checkpoint-every-seconds 3600'
@@ -54,7 +55,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('long runs', () => {
     await reaches(job, 'CANCELLED')
   })
 
-  it('follows and stops a job in the queue', async () => {
+  it('follows and stops a job in the queue', release, async () => {
     const job = await submit('--hold', 'held')
     const follower = hosts.spawn('a', 'tutti runs --follow /shared/held')
     await follower.printed(/waits in the queue \(JobHeldUser\)/)
@@ -65,7 +66,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('long runs', () => {
     expect((await onLogin('tutti fit --resume held')).stderr).toContain('submit the first command again')
   })
 
-  it('says that a job is too large for its partition', async () => {
+  it('says that a job is too large for its partition', release, async () => {
     await submit('--nodes=99', 'large')
     const follower = hosts.spawn('a', 'tutti runs --follow /shared/large')
     await follower.printed(/asks for more than its partition has/)
@@ -76,13 +77,13 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('long runs', () => {
   it.each([
     ['e', 'lacking', /node e lacks \S+node/],
     ['d', '/home/user/private', /before tutti started .*shared folder/],
-  ])('says what node %s lacks', async (nodes, dir, line) => {
+  ])('says what node %s lacks', release, async (nodes, dir, line) => {
     await submit(`--nodelist=${nodes}`, dir)
     const { code, stdout, stderr } = await onLogin(`tutti runs --follow ${dir}`)
     expect({ code, text: stderr + stdout }).toEqual({ code: 1, text: expect.stringMatching(line) })
   })
 
-  it('srun runs a script on its tasks, but not a command that starts its own workers', async () => {
+  it('srun runs a script on its tasks, but not a command that starts its own workers', release, async () => {
     await hosts.write('a', '/shared/mpi.json', '{ "fabric": "mpi" }')
     for (const flags of ['--fabric mpi', '--config mpi.json']) {
       const refused = await onLogin(`srun -w c,d -n2 tutti ${endless} ${flags} --workers 2`)
@@ -95,13 +96,13 @@ console.log(config.processes, summary.status)`
     expect(await outputOf('srun --mpi=pmix -w c,d -n2 tutti exec train.mjs')).toBe('2 done')
   })
 
-  it('mpirun finds a tutti that is only on the PATH of the user, with the flags of the manual', async () => {
+  it('mpirun finds a tutti that is only on the PATH of the user, with the flags of the manual', release, async () => {
     await outputOf('mkdir bin && cp /usr/local/bin/tutti bin/own-tutti')
     const mpirun = 'mpirun -H c,d -n 2 --bind-to none -x PATH'
     expect(await outputOf(`PATH=/shared/bin:$PATH ${mpirun} own-tutti exec train.mjs`)).toBe('2 done')
   })
 
-  it('a search uses all slots of salloc', async () => {
+  it('a search uses all slots of salloc', release, async () => {
     const search = 'fit table.csv --target stays --estimator decision-tree --trials 2 --fabric mpi --out search'
     const command = hosts.spawn('a', `cd /shared; salloc -w b,c,d --ntasks-per-node=1 tutti ${search}`)
     // The long job has no worker on d.
@@ -110,7 +111,7 @@ console.log(config.processes, summary.status)`
     expect(jsonIn('search', 'config.json').workers).toBeGreaterThanOrEqual(3)
   })
 
-  it('nohup and --detach survive a dropped ssh connection, and stop from another host', async () => {
+  it('nohup and --detach survive a dropped ssh connection, and stop from another host', release, async () => {
     const run = `tutti ${endless} --workers 2 --out /shared`
     const input = `nohup ${run}/nohup &\n${run}/detached --detach; echo shell=$$.\n`
     const login = hosts.spawn('a', 'ssh -tt d', { input })
@@ -126,7 +127,7 @@ console.log(config.processes, summary.status)`
     }
   })
 
-  it('a job continues after its time limit, the loss of its driver and the loss of another node', async () => {
+  it('a job continues after its time limit, the loss of its driver and the loss of another node', release, async () => {
     const follower = hosts.spawn('a', 'tutti runs --follow /shared/long')
     await reaches(longJob, 'PENDING')
     const atLimit = savedStep('long')

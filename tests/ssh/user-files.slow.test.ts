@@ -7,6 +7,7 @@ import { whereIs } from '../../dist/data/registry/load.js'
 import { encoderFiles, reviewsCsv } from '../pretrained/embedding-rows.ts'
 import { skipsWithout } from '../skips-without.ts'
 import { bare, hasSshHosts, prepared, SshHosts, shortWaits } from './ssh-hosts.ts'
+import { release } from '../slow.ts'
 
 const mnist = await whereIs('mnist')
 const spread = '--fabric mpi --workers 2 --hosts b,other@c'
@@ -44,7 +45,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('bare hosts', { timeout
     return outcome
   }
 
-  it.skipIf(!mnist.found)('train a network with the user’s system on a named dataset', async () => {
+  it.skipIf(!mnist.found)('train a network with the user’s system on a named dataset', release, async () => {
     for (const path of mnist.paths) await write({ [`data/mnist/${basename(path!)}`]: readFileSync(path!) })
     await write({ 'my-system.ts': example('my-system.ts') })
     // The training rows are in a scratch file, and the test rows in memory.
@@ -71,7 +72,7 @@ export default { ...corridor, rescale: false, make(random: never) {
     expect(stderr).toMatch(/on host [bc]: module: walk\.ts cannot run — .*\/home\/user\/map-5.* \(tutti sends no data files/)
   })
 
-  it('get the learner, the rows and the hub model of a script', async () => {
+  it('get the learner, the rows and the hub model of a script', release, async () => {
     const [cache, commit] = ['.cache/huggingface/hub/models--owner--model', 'a'.repeat(40)]
     for (const [name, content] of Object.entries(encoderFiles(1))) await write({ [`${cache}/snapshots/${commit}/${name}`]: content })
     for (const name of ['modules.json', 'tokenizer_config.json']) await write({ [`${cache}/.no_exist/${commit}/${name}`]: '' })
@@ -86,7 +87,7 @@ export default { ...corridor, rescale: false, make(random: never) {
     expect(stdout.match(/liked/g)).toHaveLength(60)
   })
 
-  it('fit and predict a large table, although one of them has another file at its path', async () => {
+  it('fit and predict a large table, although one of them has another file at its path', release, async () => {
     await write({ 'large.csv': numbers(30_000), 'scratch/empty': '' })
     await hosts.write('b', 'large.csv', numbers(30_000, 0))
     const commands = (out: string, flags: string): string =>
@@ -98,7 +99,7 @@ export default { ...corridor, rescale: false, make(random: never) {
     await run('cmp {near,far}/model.safetensors && diff -r {near,far}.csv')
   })
 
-  it('keep nothing but the kit', async () => {
+  it('keep nothing but the kit', release, async () => {
     const others = "find /home /tmp /var/tmp /dev/shm \\( -name kits -o -name .ssh \\) -prune -o -type f ! -name '.*' -print"
     await expect.poll(() => hosts.root('c', others), { timeout: 30_000 }).toBe('')
   })

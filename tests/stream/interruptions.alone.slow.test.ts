@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { rng } from '../../dist/base/rng.js'
 import { stream, type StreamEvent, type StreamPrediction, type StreamSpec } from '../../dist/index.js'
-import { slow, slowUnless } from '../slow.ts'
+import { releaseUnless, slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { header, linesOf, rowsOf } from './rows.ts'
 
@@ -60,7 +60,7 @@ const causes = ['receiver', 'signal', 'rows', 'listener'] as const
 
 for (const [s, [kind, open]] of Object.entries(sources).entries())
   for (const [r, receiver] of receivers.entries())
-    it(`${kind} to ${receiver}`, slowUnless(s === 0 && r === 1), async () => {
+    it(`${kind} to ${receiver}`, releaseUnless(s === 0 && r === 1), async () => {
       const [random, out, source] = [rng(s, r), join(folder, `${s}-${r}`), open(`${s}-${r}`)]
       const file = `${out}.jsonl`
       const got: string[] = []
@@ -102,7 +102,7 @@ for (const [s, [kind, open]] of Object.entries(sources).entries())
       expect((await stream({ source: [], resume: out })).model.state).toEqual(whole.model.state)
     })
 
-it.for(['standard output', 'a CSV file'])('standard input to %s', slow, async (receiver) => {
+it.for(['standard output', 'a CSV file'])('standard input to %s', slowSample(0), async (receiver) => {
   const [random, out, isFile] = [rng(7, receiver.length), join(folder, receiver), receiver === 'a CSV file']
   const command = [fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url)), 'stream', '-', '--fabric', 'virtual']
   const output = isFile ? ['-o', `${out}.csv`, '--json'] : []
@@ -127,7 +127,7 @@ it.for(['standard output', 'a CSV file'])('standard input to %s', slow, async (r
   expect(got).toEqual(predictionsIn(expectedCsv))
 })
 
-it('calls nothing after it has resolved, and delivers the rest after a resume', slow, async () => {
+it('calls nothing after it has resolved, and delivers the rest after a resume', async () => {
   const [out, stop] = [join(folder, 'stuck'), new AbortController()]
   const got: string[] = []
   let release = (): void => {}

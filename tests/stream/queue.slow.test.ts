@@ -8,14 +8,14 @@ import { stream, type StreamPrediction } from '../../dist/index.js'
 import { rng } from '../../src/base/rng.ts'
 import { MessageBroker } from '../../src/fabric/broker/message-broker.ts'
 import { type RabbitMq, skipsRabbitMq, startRabbitMq } from '../rabbitmq.ts'
-import { slow } from '../slow.ts'
+import { slowSample } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { header, linesOf, rowsOf } from './rows.ts'
 
 const folder = tempFolder('stream-queue')
 const rows = rowsOf(300)
 
-describe.skipIf(skipsRabbitMq)('a queue', slow, () => {
+describe.skipIf(skipsRabbitMq)('a queue', () => {
   let rabbit: RabbitMq
   let broker: MessageBroker
   beforeAll(async () => {
@@ -72,7 +72,7 @@ describe.skipIf(skipsRabbitMq)('a queue', slow, () => {
     ['a limit within a message', 7],
     ['a failed callback', 1],
     ['a signal', 1],
-  ])('loses no row of a quorum queue in many runs that end by %s', async (queue, size) => {
+  ])('loses no row of a quorum queue in many runs that end by %s', slowSample(0), async (queue, size) => {
     const messages = Array.from({ length: Math.ceil(300 / size) }, (_, at) => numbered.slice(at * size, (at + 1) * size).join('\n'))
     await publish(queue, messages, 'quorum')
     const [random, out] = [rng(3, size), join(folder, queue)]

@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { stream, StreamModel, type StreamPrediction, type StreamSpec } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { rowsOf } from './rows.ts'
 
@@ -30,13 +29,13 @@ it.each([
   ['st-vfdt', 1],
   ['st-vht', 2],
   ['st-hht', 2],
-])('%s learns a late class, detects the drift, and resumes', slow, async (system, workers) => {
+])('%s learns a late class, detects the drift, and resumes', async (system, workers) => {
   const { run, saved } = await learnTwice(system, { workers, systemOptions: { tau: 0.3 } })
   expect(run.drifts).toBe(1)
   expect(saved.predict([{ a: 9, b: 1, colour: 'blue' }])).toMatchObject([{ class: 'late' }])
 })
 
-it('ad-hst scores a row outside the usual ones higher, and resumes', slow, async () => {
+it('ad-hst scores a row outside the usual ones higher, and resumes', async () => {
   const { saved } = await learnTwice('ad-hst', { workers: 2, target: 'none', systemOptions: { height: 6 } })
   const [usual, odd] = saved.predict([
     { a: 5, b: 5, colour: 'red', y: 'low' },

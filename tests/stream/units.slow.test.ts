@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { rng } from '../../dist/base/rng.js'
 import { HalfSpaceTrees, stream, type StreamPrediction, type StreamSpec } from '../../dist/index.js'
-import { slow, slowUnless } from '../slow.ts'
+import { release } from '../slow.ts'
 
 type Row = { readonly heat: number; readonly wind: number; readonly y: number | string }
 
@@ -36,7 +36,7 @@ async function learn(source: readonly object[], spec: StreamSpec = { task: 'valu
 }
 
 describe.each(Object.entries(tasks))('%s', (name, [rows, spec]) => {
-  it('names an extreme value, and learns as well as without it', slowUnless(name === 'values'), async () => {
+  it('names an extreme value, and learns as well as without it', async () => {
     const clean = await learn(rows, spec)
     expect([clean.notes, clean.score > 0.9]).toEqual([[], true])
     for (const column of name === 'values' ? ['heat', 'y'] : ['heat'])
@@ -53,7 +53,7 @@ describe.each(Object.entries(tasks))('%s', (name, [rows, spec]) => {
       }
   })
 
-  it('recovers after many extreme values', slow, async () => {
+  it('recovers after many extreme values', async () => {
     const clean = await learn(rows, spec)
     const faults: Readonly<Record<string, readonly [start: number, end: number, value: (at: number) => number]>> = {
       'a bad start': [0, 5, () => 1e6],
@@ -70,7 +70,7 @@ describe.each(Object.entries(tasks))('%s', (name, [rows, spec]) => {
       }
   })
 
-  it('learns the same in other units', slow, async () => {
+  it('learns the same in other units', async () => {
     const clean = await learn(rows, spec)
     for (let seed = 0; seed < 4; seed++) {
       const draw = rng(seed, 2)
@@ -107,7 +107,7 @@ it('leaves rare flags, sparse amounts, long tails and trends alone', async () =>
   expect((await learn(source)).notes).toEqual([])
 })
 
-it('keeps the range of levels that alternate, of slow waves and of large values that keep coming', slow, async () => {
+it('keeps the range of levels that alternate, of slow waves and of large values that keep coming', async () => {
   const source = noise.map(([a, b, y], at) => ({
     level: 1000 * (Math.floor(at / 700) % 2) + a,
     wave: 1000 * Math.sin(at / 900) + b,
@@ -117,13 +117,13 @@ it('keeps the range of levels that alternate, of slow waves and of large values 
   expect((await learn(source)).notes.join()).not.toContain('have stopped')
 })
 
-it('counts the rows that it leaves out, and does not take them for drift', slow, async () => {
+it('counts the rows that it leaves out, and does not take them for drift', async () => {
   const exact = noise.map(([heat, wind, c]) => ({ heat, wind, y: 3 * heat + 0.05 * c }))
   const { run } = await learn(exact.with(700, { ...exact[700]!, y: -9999 }).with(3000, { ...exact[3000]!, heat: 1e9 }))
   expect(run).toMatchObject({ drifts: 0, extremeRows: 2 })
 })
 
-it('accepts the dates of the next season, and shows an extreme date as a date', slow, async () => {
+it('accepts the dates of the next season, and shows an extreme date as a date', async () => {
   const dateOf = (at: number): string => (at === 250 ? '9999-12-31' : `${2007 + Math.floor(at / 100)}-11-1${at % 10}`)
   const { notes } = await learn(values.slice(0, 300).map((row, at) => ({ day: dateOf(at), ...row })))
   expect(notes.filter((note) => note.includes('extreme'))).toEqual([
@@ -136,7 +136,7 @@ it('does not scale up rounding errors', async () => {
   expect(run.model.predict([{ heat: 20, wind: 0.31 }])[0]?.value).toBeCloseTo(60, 0)
 })
 
-it('reads 100,000 columns', slow, async () => {
+it('reads 100,000 columns', release, async () => {
   const line = (cell: (column: number) => string): string => Array.from({ length: 100_000 }, (_, column) => cell(column)).join()
   const source = [`${line((column) => `feature_${column}`)},y`, ...[1, 2, 3].map((row) => `${line(() => `0.12345678${row}`)},${row % 2}`)]
   expect(await stream({ source, fabric: 'virtual' })).toMatchObject({ rows: 3, badRows: 0 })

@@ -11,6 +11,7 @@ import { launchBrowser, skipsBrowser } from '../browser.ts'
 import { tutti } from '../cli/run-command.ts'
 import { startCommand } from '../cli/start-command.ts'
 import { skipsWithout } from '../skips-without.ts'
+import { release } from '../slow.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'tutti-suite-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
@@ -121,7 +122,7 @@ describe('tutti suite', () => {
     expect(experiments.find(({ id }) => id === 'sync')!.sentence).toMatch(/^Some of its runs are missing: data: dataset mnist not found/)
   })
 
-  it('lists the runs that need MPI or namespaces as missing, if their programs are', async () => {
+  it('lists the runs that need MPI or namespaces as missing, if their programs are', release, async () => {
     const args = ['suite', 'run', '--preset', 'standard', '--part', 'faults', '--systems', 'lin-ols', '--json', '--out', join(home, 'bare')]
     const command = startCommand(args, home, (...words) => ['env', [`PATH=${home}`, ...words]])
     expect(await command.ended).toBe(0)

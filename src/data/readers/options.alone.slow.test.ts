@@ -110,7 +110,7 @@ const ofTables: Cases = {
   keys: [{ value: ['x'] }, { value: ['town'], rejected: 'unknown column' }],
   guessTypes: { value: true, result: fileResult('digits.arrow', tableToIPC(tableFromArrays({ x: ['1', '2'], y: [0, 1] }), {})!) },
   zones: { value: 'local', result: fileResult('zones.csv', 'at,y\n2024-01-31T08:15+01:00,0\n2024-01-31T08:15-08:00,1\n') },
-  firstYear: { value: 1900, result: fileResult('years.csv', 'at,y\n6/15/20,0\n6/16/20,1\n') },
+  firstYear: { value: 1900, result: fileResult('years.csv', 'at,y\n6/15/20,0\n6/16/20,1\n', { dates: 'month' }) },
   findsMonths: { value: false, result: fileResult('months.csv', 'at,y\nJan-20,0\nFeb-20,1\n') },
   detect: { value: 'full', result: fileResult('codes.csv', 'zip,y\n02134,0\n44106,1\n') },
 }

@@ -15,7 +15,7 @@ import { resolveSource } from './resolve-source.ts'
 import { split } from '../rows/split.ts'
 import { standardise } from '../standardise.ts'
 import { take } from '../rows/take.ts'
-import { slowExcept } from '../../../tests/slow.ts'
+import { release, slowSample } from '../../../tests/slow.ts'
 
 // The tests write to a temporary cache. The user's cache is added as a data folder, so that its datasets are still found.
 const ownCache = tempFolder('cache')
@@ -59,8 +59,8 @@ describe('registry', () => {
   })
 })
 
-describe.each(fileIds)('%s', slowExcept(1, 6), (id) => {
-  it.skipIf(!found[id])('has the registered number of rows', async () => {
+describe.each(fileIds)('%s', (id) => {
+  it.skipIf(!found[id])('has the registered number of rows', release, async () => {
     const row = registry[id]
     const dataset = await load(id)
     expect(dataset.rows).toBe(row.rows)
@@ -81,7 +81,7 @@ describe.each(fileIds)('%s', slowExcept(1, 6), (id) => {
   })
 
   // These two take seconds to load, and other corpora have the same reader.
-  it.skipIf(!found[id] || ['imdb', 'ohsumed-counts'].includes(id))('resolveSource loads the same rows again', async () => {
+  it.skipIf(!found[id] || ['imdb', 'ohsumed-counts'].includes(id))('resolveSource loads the same rows again', slowSample(0), async () => {
     const rows = Math.min(100, registry[id].rows)
     const dataset = await load(id, { rows })
     const again = await resolveSource(structuredClone(dataset.source!))

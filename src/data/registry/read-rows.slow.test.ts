@@ -14,6 +14,7 @@ import { countOf, type RowNumbers } from '../rows/row-numbers.ts'
 import { split } from '../rows/split.ts'
 import { standardise } from '../standardise.ts'
 import { take } from '../rows/take.ts'
+import { slowSample } from '../../../tests/slow.ts'
 
 const folder = tempFolder('rows')
 
@@ -95,7 +96,7 @@ test.each([
   ['late.jsonl', { target: 'y' }],
   ['dense.libsvm', {}],
   ['sparse.libsvm', {}],
-] as const)('%s with %j: a range has the classes, categories and columns of the whole file', async (name, options) => {
+] as const)('%s with %j: a range has the classes, categories and columns of the whole file', slowSample(0), async (name, options) => {
   const path = join(folder, name)
   writeFileSync(path, texts[name].join('\n'))
   await expectSameParts(await readFile(path, options))

@@ -7,6 +7,7 @@ import * as nn from '../index.ts'
 import { trainingGraph } from '../training-graph.ts'
 import { initialise } from '../initialise.ts'
 import { maskInputs } from '../forms.ts'
+import { slowSample } from '../../../tests/slow.ts'
 
 describe('parameter counts', () => {
   test.each([
@@ -66,7 +67,7 @@ describe('training', () => {
     ['WRN-10-1', nn.wideResnet(10, 1, { dropout: 0.3 }), 'image'],
     ['ResNet with projections', nn.resnetCifar(8, { shortcut: 'projection', widths: [4, 6, 8] }), 'image'],
     ['residual attention', nn.resAttNet3d({ size: 16, widths: [2, 3] }), 'volume'],
-  ] as const)('a small gradient step lowers the loss by the predicted amount: %s', async (_, model, input) => {
+  ] as const)('a small gradient step lowers the loss by the predicted amount: %s', slowSample(0), async (_, model, input) => {
     const batchSize = 4
     await using executable = await compile(trainingGraph(model, 'cross-entropy'), { batchSize })
     const arrays = Object.fromEntries(

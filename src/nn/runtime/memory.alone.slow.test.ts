@@ -12,6 +12,7 @@ import { compile } from './compile.ts'
 import { hasLibrary } from './onednn/library.ts'
 import type { Bound, Executable } from './executable.ts'
 import type { ArenaKind } from './ort.ts'
+import { release } from '../../../tests/slow.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -49,7 +50,7 @@ function bindAll(executables: readonly Executable[], arrays: Record<string, Nume
 }
 
 describe.each(drivers)('%s', (driver) => {
-  test('compiling and closing thousands of executables does not grow the process', async () => {
+  test('compiling and closing thousands of executables does not grow the process', { ...release, timeout: 240_000 }, async () => {
     const graph = smallGraph(driver)
     const arrays = { ...inputsOf(graph, 2), y: new Float32Array(2 * 1024) }
     const residentAfter = async (count: number): Promise<number> => {
@@ -70,7 +71,7 @@ describe.each(drivers)('%s', (driver) => {
     // A leak of 4 KiB each would add 20 MiB. Uncollected garbage would not cause growth in both rounds.
     const most = 16
     expect((await grown()) < most || (await grown()) < most).toBe(true)
-  }, 240_000)
+  })
 
   test('executables with shared memory give the same results, even if a larger one is compiled later', async () => {
     const whole = trainingGraph(lenet5(), 'cross-entropy')

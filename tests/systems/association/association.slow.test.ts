@@ -14,7 +14,6 @@ import {
 } from '../../../dist/index.js'
 import { rng } from '../../../src/base/rng.ts'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow, slowExcept } from '../../slow.ts'
 import { mapReduceBytes } from '../map-reduce-bytes.ts'
 import { messageBytes, summedBytes } from '../traffic.ts'
 import { fromBaskets } from '../../../src/data/convert/from-baskets.ts'
@@ -147,27 +146,23 @@ it('ar-pfp equals ar-count if most baskets share too little for an FP-tree', asy
   expect(await found('ar-pfp')).toEqual(await found('ar-count'))
 })
 
-it.each([3, 5, 7, 11, 15, 17, 22])(
-  'ar-pfp finds the same itemsets if a worker is lost after %i operations',
-  slow,
-  async (afterOperations) => {
-    const model = await mine('ar-pfp', { fabric: 'threads', faults: [{ rank: 2, kind: 'crash', afterOperations }] })
-    expectGolden(model)
-    expect(model.run_.ranks[2]?.error).toBeDefined()
-  },
-)
+it.each([3, 5, 7, 11, 15, 17, 22])('ar-pfp finds the same itemsets if a worker is lost after %i operations', async (afterOperations) => {
+  const model = await mine('ar-pfp', { fabric: 'threads', faults: [{ rank: 2, kind: 'crash', afterOperations }] })
+  expectGolden(model)
+  expect(model.run_.ranks[2]?.error).toBeDefined()
+})
 
 describe.each(ids)('%s', (system) => {
-  it('respects maxLength on one worker, and accepts a support that no item has', slow, async () => {
+  it('respects maxLength on one worker, and accepts a support that no item has', async () => {
     expectGolden(await mine(system, { workers: 1 }, short), short)
     expect((await mine(system, {}, { ...long, options: { minSupport: 1 } })).rules_).toEqual([])
   })
 
-  it.runIf(hasMpi())('runs on mpi', slow, async () => {
+  it.runIf(hasMpi())('runs on mpi', async () => {
     expectGolden(await mine(system, { fabric: 'mpi' }))
   })
 
-  it('resumes after any pass', slow, async () => {
+  it('resumes after any pass', async () => {
     const rows = fromBaskets(baskets)
     const spec = { system, data: rows, fabric: 'virtual', workers: p, systemOptions: { minSupport: 0.03 } } as const
     const out = mkdtempSync(join(tmpdir(), 'tutti-association-'))
@@ -177,7 +172,7 @@ describe.each(ids)('%s', (system) => {
   })
 })
 
-it.each(ids.toReversed())('%s rejects a support that would explode', slowExcept(0), async (system) => {
+it.each(ids.toReversed())('%s rejects a support that would explode', async (system) => {
   const same = Array.from({ length: 4 }, () => Array.from({ length: 60 }, (_, item) => item))
   const failed = new AssociationRules({ maxResults: 5000 }).fit(same, { system, fabric: 'virtual', workers: p })
   await expect(failed).rejects.toMatchObject({

@@ -7,7 +7,6 @@ import { packLabels, unpackLabels } from '../../../src/systems/clustering/parts/
 import { classOf, treeClustersFrom } from '../../../src/systems/clustering/parts/tree-clusters.ts'
 import { encodeTree } from '../../../src/systems/trees/parts/tree.ts'
 import type { FitRun } from '../../../dist/run/fit.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
 const folder = tempFolder('clustering')
@@ -56,7 +55,7 @@ describe('km-oliva', () => {
     expect(bytesOf(await upTo(3)) - bytesOf(await upTo(2))).toBe(p * 8 * (p - 1) * (q * (3 * L + 2) + D * (L + 4)))
   })
 
-  it.each([0, 0.01])('takes the steps of km-lloyd with tol %f', slowExcept(1), async (tol) => {
+  it.each([0, 0.01])('takes the steps of km-lloyd with tol %f', async (tol) => {
     const options = { k, tol, init: blobs.features.values.slice(0, k * d) }
     const [own, central] = [
       await new KMeans(options).fit(blobs, { system, fabric, workers: 4 }),
@@ -125,7 +124,7 @@ describe.each(['km-oliva', 'km-distdim', 'cl-consensus'])('KMeans with %s', (sys
     expect(await loadEstimator(join(folder, `${system}.safetensors`)).predict(apart)).toEqual(model.labels_)
   })
 
-  it('separates timestamps that float32 would merge', slow, async () => {
+  it('separates timestamps that float32 would merge', async () => {
     const features = Float64Array.from({ length: 80 }, (_, i) => 1.7e9 + (i % 4 < 2 ? 0 : 20) + (i % 3))
     const model = await new KMeans({ k: 2 }).fit({ values: features, rows: 40 }, { system, fabric, workers: 2 })
     expect(
@@ -143,7 +142,7 @@ it.each([
   ['cl-consensus', { k, samples: 20 }, 10],
   ['km-distdim', { k }, 5],
   ['clf-cluster', {}, 4],
-])('%s resumes from a checkpoint with the same result', slow, async (system, systemOptions, afterOperations) => {
+])('%s resumes from a checkpoint with the same result', async (system, systemOptions, afterOperations) => {
   const out = join(folder, system)
   const spec = {
     system,
@@ -206,7 +205,7 @@ describe('clf-cluster', async () => {
     [{ groupColumn: 'shop' }, {}, 'groupColumn is not a column — expected 0 to 5'],
     [{ nClusters: 13 }, {}, 'too many clusters — expected at most 12'],
     [{}, { workers: 2, partition: { kind: 'iid' } }, 'a database has rows on several workers'],
-  ] as const)('rejects %o with %o', slowExcept(0), async (options, how, text) => {
+  ] as const)('rejects %o with %o', async (options, how, text) => {
     await expect(new ClusteredTreesClassifier(options).fit(concepts, { fabric, ...how })).rejects.toThrow(text)
   })
 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { data, fit as fitSystem, KMeans } from '../../../dist/index.js'
 import { runWhole, type WholeRun } from '../../../dist/experiments/workloads/run.js'
 import { overlay } from '../../../dist/engine/program/overlay.js'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 
 const [peers, seed] = [12, 5]
 const central = { system: 'km-lloyd', workers: 1, rows: 3000, seed } as const
@@ -64,13 +64,13 @@ describe('km-usp2p', () => {
 })
 
 describe('km-wsn-consensus', () => {
-  it('converges to the central centres, using only the links of the graph', slow, async () => {
+  it('converges to the central centres, using only the links of the graph', release, async () => {
     const result = await run('km-wsn-consensus')
     expect(off(result)).toBeLessThan(0.002)
     expect([...talked(result, 1000)].filter((pair) => !links.has(pair))).toEqual([])
   })
 
-  it('takes no further step after a loss in its last one', slow, async () => {
+  it('takes no further step after a loss in its last one', async () => {
     const small = { workers: 2, rows: 100, systemOptions: { tolerance: 1e9 }, restarts: 1, train: { checkpointEverySeconds: 1e-9 } }
     for (let afterOperations = 1, wasLost = true; wasLost; afterOperations++) {
       const { summary } = await run('km-wsn-consensus', { ...small, faults: [{ rank: 1, kind: 'crash', afterOperations }] })
@@ -84,7 +84,7 @@ describe('km-wsn-consensus', () => {
     expect(result.summary.finalMetric).toBeCloseTo(0, 6)
   })
 
-  it('chooses its own initial centres if none are given', slow, async () => {
+  it('chooses its own initial centres if none are given', async () => {
     const result = await run('km-wsn-consensus', { input: undefined, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeLessThan(1.6 * (whole.summary.finalMetric as number))
   })

@@ -1,7 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, KMeans } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { messageBytes } from '../traffic.ts'
 import { type Copy, copies, tags, watched } from './watched-means.ts'
@@ -93,11 +92,11 @@ it.each([
   ['identity', 'identification: the proof of rank 1 is rejected'],
   ['message', 'identification: a message is rejected, because rank 1 has not sent it'],
   ['total', 'secretSum: the totals of the workers contradict each other'],
-])('a forged %s ends the run', slow, async (cheat, message) => {
+])('a forged %s ends the run', async (cheat, message) => {
   await expect(learn({ ...spec, workers: 3, system: watched, systemOptions: { k, cheat } })).rejects.toThrow(message)
 })
 
-it('sends the bytes of its formula', slow, async () => {
+it('sends the bytes of its formula', async () => {
   const input = { initialCenters: [...rows[1]!, ...rows[2]!] }
   const run = (maxSteps: number, proofRounds: number) =>
     learn({ ...spec, system: 'km-private', systemOptions: { k, proofRounds }, input, maxSteps })
@@ -106,7 +105,7 @@ it('sends the bytes of its formula', slow, async () => {
   expect((longer - one) / workers).toBe((workers - 1) * 417)
 })
 
-describe('KMeans', slow, () => {
+describe('KMeans', () => {
   const how = { system: 'km-private', systemOptions: { proofRounds: 1 }, fabric: 'virtual', workers: 3 } as const
 
   it('finds clusters as good as those of km-lloyd, and saves them', async () => {

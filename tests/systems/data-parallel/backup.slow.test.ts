@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run, sameBits } from '../small-run.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { releaseExcept } from '../../slow.ts'
 import { atEvaluation, stopEarly } from '../../stop-early.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
@@ -17,12 +17,12 @@ const stepsOf = ({ ranks }: TrainRun, rank: number): number =>
 const seconds = ({ summary }: TrainRun): number => summary.trainSeconds
 
 describe('backup workers', () => {
-  it.each(fabrics)('without spare workers, has the bits of bsp on %s', { ...slow, timeout: 60_000 }, async (fabric) => {
+  it.each(fabrics)('without spare workers, has the bits of bsp on %s', { timeout: 60_000 }, async (fabric) => {
     const bsp = { ...backup, fabric, system: 'bsp', systemOptions: { aggregate: 'parameter-server' } }
     expect(sameBits(await run({ ...backup, fabric, systemOptions: { spare: 0 } }), await run(bsp))).toBe(true)
   })
 
-  it('a slow worker delays bsp, but not backup', slow, async () => {
+  it('a slow worker delays bsp, but not backup', async () => {
     // Each evaluation waits for the slow worker, so there must be many steps between them.
     const long = { ...backup, until: { steps: 120 }, evaluateEvery: 120 }
     const longer = async (system: string) =>
@@ -47,7 +47,7 @@ describe('backup workers', () => {
     }
   })
 
-  it.each(fabrics)('a late worker catches up with the others, on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
+  it.each(fabrics)('a late worker catches up with the others, on %s', { ...releaseExcept(0), timeout: 60_000 }, async (fabric) => {
     const result = await run({ ...backup, fabric, until: { steps: 120 }, evaluateEvery: 40, ...slowed(1, 20) })
     expect(result.summary.steps).toBe(120)
     expect(stepsOf(result, 1)).toBeLessThan(120)
@@ -55,7 +55,7 @@ describe('backup workers', () => {
     expect(scored.map(({ step }) => step)).toEqual([40, 80, 120])
   })
 
-  it.each([0, 2])('completes all steps after a stop and a resume, if rank %i is slow', slow, async (rank) => {
+  it.each([0, 2])('completes all steps after a stop and a resume, if rank %i is slow', async (rank) => {
     const long = { ...backup, until: { steps: 200 }, evaluateEvery: 40, checkpointEverySeconds: 1e-6, ...slowed(rank, 5) }
     const { out, half } = await stopEarly(atEvaluation, (out, options) => run({ ...long, out }, options))
     const resumed = await run({ ...long, out, resume: out })

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { nn, optim, type TrainSpec } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { releaseExcept } from '../../slow.ts'
 
 const dbs = {
   system: 'dbs',
@@ -22,7 +22,7 @@ const solo = { system: 'solo', workers: 1, fabric: 'threads', faults: [], system
 describe('dynamic batch size', () => {
   it.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)(
     'uneven shares learn the same as solo, on %s',
-    { ...slowExcept(0), timeout: 60_000 },
+    { ...releaseExcept(0), timeout: 60_000 },
     async (fabric) => {
       // 47 rows cannot be divided into equal portions.
       for (const globalBatchSize of [48, 47])
@@ -30,7 +30,7 @@ describe('dynamic batch size', () => {
     },
   )
 
-  it('a slow worker computes as long as the others', slow, async () => {
+  it('a slow worker computes as long as the others', async () => {
     const slowest = async (systemOptions: Record<string, number>) => {
       const { ranks } = await run({ ...dbs, systemOptions })
       const seconds = ranks.map(({ computeSeconds }) => computeSeconds)

@@ -4,7 +4,7 @@ import ringGossip from '../../../examples/my-gossip.ts'
 import topK from '../../../examples/my-top-k.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, flat, run as runOn, sameBits } from '../small-run.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { releaseExcept } from '../../slow.ts'
 import { atEvaluation, stopEarly } from '../../stop-early.ts'
 
 const optimizer = optim.sgd({ learningRate: 0.1 })
@@ -64,13 +64,9 @@ describe('DOWNPOUR', () => {
 })
 
 describe('natural compression', () => {
-  it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))(
-    'has the same bits on %s as on virtual',
-    slow,
-    async (fabric) => {
-      expect(sameBits(await run({ system: 'natc', fabric }), await run({ system: 'natc' }))).toBe(true)
-    },
-  )
+  it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))('has the same bits on %s as on virtual', async (fabric) => {
+    expect(sameBits(await run({ system: 'natc', fabric }), await run({ system: 'natc' }))).toBe(true)
+  })
 
   it('sends 9 bits instead of 32, and stays near the uncompressed result', async () => {
     const [coded, whole] = [await run({ system: 'natc' }), await run({ system: 'bsp' })]
@@ -151,7 +147,7 @@ it.each([
   ['bidir', 'bidir'],
   ['pwr', 'pwr'],
   ['a custom system with a stateful codec', topK],
-])('%s resumes after an interruption with the same bits', slowExcept(0), async (_, system) => {
+])('%s resumes after an interruption with the same bits', releaseExcept(0), async (_, system) => {
   const spec = { system, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }), until: { steps: 200 }, evaluateEvery: 20, workers: 2 }
   const { out } = await stopEarly(atEvaluation, (out, options) => runOn({ ...spec, fabric: 'threads', out }, options))
   const resumed = await run({ ...spec, fabric: 'threads', out, resume: out })

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { optim } from '../../../dist/index.js'
 import { distance, run, sameBits, spreadSystems } from '../small-run.ts'
-import { slow, slowExcept } from '../../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 
@@ -15,7 +14,7 @@ describe('one worker is serial SGD', () => {
 })
 
 describe('N workers equal solo with the same global batch', () => {
-  it.each([2, 3, 4, 8])('bsp on %i virtual workers, to 1e-5', slowExcept(0), async (workers) => {
+  it.each([2, 3, 4, 8])('bsp on %i virtual workers, to 1e-5', async (workers) => {
     const serial = await run({ system: 'solo', optimizer: momentum, until: { steps: 100 } })
     const many = await run({ system: 'bsp', fabric: 'virtual', workers, optimizer: momentum, until: { steps: 100 } })
     expect(distance(many, serial)).toBeLessThan(1e-5)
@@ -38,17 +37,13 @@ describe('N workers equal solo with the same global batch', () => {
 })
 
 describe('bsp does not depend on the all-reduce algorithm', () => {
-  it.each(['ring', 'halving-doubling', 'tree', 'hierarchical'] as const)(
-    '%s equals native to rounding',
-    slowExcept(0),
-    async (allReduce) => {
-      const native = await run({ system: 'bsp', fabric: 'virtual', workers: 3, optimizer: momentum })
-      const other = await run({ system: 'bsp', systemOptions: { allReduce }, fabric: 'virtual', workers: 3, optimizer: momentum })
-      expect(distance(other, native)).toBeLessThan(1e-6)
-    },
-  )
+  it.each(['ring', 'halving-doubling', 'tree', 'hierarchical'] as const)('%s equals native to rounding', async (allReduce) => {
+    const native = await run({ system: 'bsp', fabric: 'virtual', workers: 3, optimizer: momentum })
+    const other = await run({ system: 'bsp', systemOptions: { allReduce }, fabric: 'virtual', workers: 3, optimizer: momentum })
+    expect(distance(other, native)).toBeLessThan(1e-6)
+  })
 
-  it('the parameter server equals the all-reduce, bit for bit if the order is fixed', slow, async () => {
+  it('the parameter server equals the all-reduce, bit for bit if the order is fixed', async () => {
     const reduce = await run({ system: 'bsp', fabric: 'threads', workers: 3, optimizer: momentum })
     const server = await run({
       system: 'bsp',
@@ -60,7 +55,7 @@ describe('bsp does not depend on the all-reduce algorithm', () => {
     expect(sameBits(server, reduce)).toBe(true)
   })
 
-  it('overlap does not change the result, and uses service threads on a limited link or with spare cores', slow, async () => {
+  it('overlap does not change the result, and uses service threads on a limited link or with spare cores', async () => {
     const many = { fabric: 'threads', workers: 2, optimizer: momentum } as const
     const together = await run({ ...many, system: 'bsp' })
     for (const network of [undefined, { latencyMs: 0.01 }]) {
@@ -101,7 +96,7 @@ describe('relatives of bsp', () => {
     }
   })
 
-  it('diloco evaluates the model that it returns, at whichever step the run ends', slow, async () => {
+  it('diloco evaluates the model that it returns, at whichever step the run ends', async () => {
     for (const steps of [24, 26]) {
       const spec = { fabric: 'virtual', workers: 3, until: { steps }, evaluateEvery: steps } as const
       const { final, metrics } = await run({ ...spec, system: 'diloco', systemOptions: { innerSteps: 6 } })
@@ -127,7 +122,7 @@ describe('repeatable', () => {
     ['local', 'threads'],
     ['asp', 'virtual'],
     ['ssp', 'virtual'],
-  ] as const)('%s on %s gives the same bits twice', slowExcept(0), async (system, fabric) => {
+  ] as const)('%s on %s gives the same bits twice', async (system, fabric) => {
     const spec = { system, fabric, workers: 3, optimizer: momentum, reproducible: true }
     expect(sameBits(await run(spec), await run(spec))).toBe(true)
   })

@@ -8,7 +8,7 @@ import { runWorkload, workloadData } from '../../../dist/experiments/workloads/r
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run, waveform } from '../small-run.ts'
 import { hasData } from '../../has-data.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release, releaseExcept } from '../../slow.ts'
 
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
 
@@ -35,7 +35,7 @@ describe('lars', () => {
     expect(distance(own, written)).toBeLessThan(1e-6)
   })
 
-  it('learns from batches for which a linearly scaled learning rate is far too high', slow, async () => {
+  it('learns from batches for which a linearly scaled learning rate is far too high', async () => {
     const spec = { fabric: 'virtual', driver: 'onnxruntime', globalBatchSize: 20, until: { epochs: 20 }, evaluateEvery: 40 } as const
     const accuracy = async (system: string, workers: number) =>
       (await run({ ...spec, system, workers, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }) })).final['testAccuracy'] as number
@@ -58,14 +58,14 @@ describe('sblast', () => {
   } as const satisfies TrainSpec
   const learn = (more: Partial<TrainSpec>) => train({ ...spec, system: 'sblast', ...more })
 
-  it.each(fabrics)('on %s equals L-BFGS on one worker, however the portions are assigned', slowExcept(0), async (fabric) => {
+  it.each(fabrics)('on %s equals L-BFGS on one worker, however the portions are assigned', releaseExcept(0), async (fabric) => {
     const central = await train({ ...spec, system: 'solo', workers: 1 })
     const spread = await learn({ fabric, workers: 3, systemOptions: { portions: 20 } })
     expect(spread.final.loss! / central.final.loss!).toBeCloseTo(1, 4)
     expect(distance(spread, central)).toBeLessThan(1e-3)
   })
 
-  it.each(['virtual', 'threads'] as const)('on %s counts every portion once, also if a worker is slow or lost', slow, async (fabric) => {
+  it.each(['virtual', 'threads'] as const)('on %s counts every portion once, also if a worker is slow or lost', release, async (fabric) => {
     const alone = await learn({ fabric: 'virtual', workers: 1 })
     for (const fault of [
       { kind: 'slow', afterOperations: 0, factor: 8 },
@@ -80,7 +80,7 @@ describe('sblast', () => {
     expect(summary).toMatchObject({ status: 'done', steps: 2 })
   })
 
-  it.runIf(hasMnist)('takes a quarter of the time on four replicas, and balances the load if one is slow', slow, async () => {
+  it.runIf(hasMnist)('takes a quarter of the time on four replicas, and balances the load if one is slow', release, async () => {
     const trial = { system: 'sblast', fabric: 'virtual', rows: 2400, until: { steps: 3 } } as const
     const rows = await workloadData(workloads['mlp/mnist']!, trial.rows, { testRows: 100 })
     const secondsOf = async (workers: number, more: Pick<TrainSpec, 'faults' | 'systemOptions'> = {}) =>
@@ -94,7 +94,7 @@ describe('sblast', () => {
     expect(await secondsOf(4, { faults, systemOptions: { portions: 4 } })).toBeGreaterThan((1.5 * alone) / 3.25)
   })
 
-  it('resumes in the middle of a line search', slow, async () => {
+  it('resumes in the middle of a line search', async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-sblast-'))
     const whole = await learn({ fabric: 'virtual', workers: 3 })
     await learn({ fabric: 'virtual', workers: 3, out, until: { steps: 7 } })

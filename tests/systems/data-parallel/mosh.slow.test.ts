@@ -8,7 +8,7 @@ import { runWorkload } from '../../../dist/experiments/workloads/run.js'
 import grid, { numbersOf } from './grid-system.ts'
 import { distance, perceptron, waveform } from '../small-run.ts'
 import { hasData } from '../../has-data.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release } from '../../slow.ts'
 
 /** The numbers of the peers after averaging, by rank. */
 async function averaged(workers: number, systemOptions: Readonly<Record<string, number>>): Promise<number[][]> {
@@ -32,13 +32,13 @@ describe('a grid of peers', () => {
     [4, 2],
     [9, 2],
     [8, 3],
-  ])('of %i has the exact mean after %i rounds, and not before', slowExcept(0), async (workers, axes) => {
+  ])('of %i has the exact mean after %i rounds, and not before', async (workers, axes) => {
     const mean = meanOf(workers, () => 1)
     for (const peer of await averaged(workers, { axes, rounds: axes })) expect(far(peer, mean)).toBeLessThan(1e-6)
     for (const peer of await averaged(workers, { axes, rounds: axes - 1 })) expect(far(peer, mean)).toBeGreaterThan(0.001)
   })
 
-  it.each([2, 5, 9, 11])('of %i, full or not, finally gives rank 0 the weighted mean of all', slowExcept(0), async (workers) => {
+  it.each([2, 5, 9, 11])('of %i, full or not, finally gives rank 0 the weighted mean of all', async (workers) => {
     const mean = meanOf(workers, (rank) => rank + 1)
     for (const axes of [2, 3]) expect(far((await averaged(workers, { axes }))[0] as number[], mean)).toBeLessThan(1e-6)
   })
@@ -50,12 +50,12 @@ const mosh = (spec: Partial<TrainSpec> & Pick<TrainSpec, 'until'>, options?: Run
 const accuracy = ({ final }: TrainRun): number => final['testAccuracy'] as number
 
 describe('mosh', () => {
-  it.each([4, 9])('takes the step of solo if %i peers see all rows', slowExcept(0), async (workers) => {
+  it.each([4, 9])('takes the step of solo if %i peers see all rows', async (workers) => {
     const step = { globalBatchSize: waveform.rows, until: { steps: 1 }, optimizer: optim.sgd({ learningRate: 0.5 }) }
     expect(distance(await mosh({ ...step, workers }), await train({ ...whole, ...step, system: 'solo' }))).toBeLessThan(1e-6)
   })
 
-  it('learns the same on threads as on virtual, momentum included', slow, async () => {
+  it('learns the same on threads as on virtual, momentum included', async () => {
     const spec = { until: { steps: 200 }, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }) }
     const [virtual, threads] = [await mosh(spec), await mosh({ ...spec, fabric: 'threads' })]
     expect(threads.model.values).toEqual(virtual.model.values)
@@ -67,7 +67,7 @@ describe('mosh', () => {
     expect(evaluations.at(-1)).toHaveProperty('seconds', expect.any(Number))
   })
 
-  it.each(['virtual', 'threads'] as const)('continues to learn without lost workers, on %s', slowExcept(0), async (fabric) => {
+  it.each(['virtual', 'threads'] as const)('continues to learn without lost workers, on %s', async (fabric) => {
     const faults = [
       { rank: 1, kind: 'crash', afterOperations: 20 },
       { rank: 3, kind: 'crash', afterOperations: 45 },
@@ -78,14 +78,14 @@ describe('mosh', () => {
     expect(accuracy(run)).toBeGreaterThan(0.75)
   })
 
-  it('ends on all peers when the target is reached, even on one that is cut off from rank 0', slow, async () => {
+  it('ends on all peers when the target is reached, even on one that is cut off from rank 0', async () => {
     const faults = [1, 2].map((rank) => ({ rank, kind: 'crash', afterOperations: 20 }) as const)
     const { summary } = await mosh({ faults, until: { steps: 1e6, metric: 0.7 } })
     expect(summary.status).toBe('done')
     expect(summary.steps).toBeLessThan(2000)
   })
 
-  it('saves the mean of all peers when it is stopped, and resumes from it', slow, async () => {
+  it('saves the mean of all peers when it is stopped, and resumes from it', async () => {
     const [out, stop] = [mkdtempSync(join(tmpdir(), 'tutti-mosh-')), new AbortController()]
     const onEvent = (event: RunEvent): void => void (event.type === 'step' && event.step >= 16 && stop.abort())
     const half = await mosh({ fabric: 'threads', out, until: { steps: 1e5 } }, { signal: stop.signal, onEvent })
@@ -101,7 +101,7 @@ describe('mosh', () => {
   it.each([
     ['virtual', 7, 3],
     ['threads', 3, 2],
-  ] as const)('restarts on %s with the replicas of all %i peers', slow, async (fabric, workers, axes) => {
+  ] as const)('restarts on %s with the replicas of all %i peers', release, async (fabric, workers, axes) => {
     const spec = { fabric, workers, systemOptions: { axes, localSteps: 2 }, until: { steps: 60 } }
     const faults = [{ rank: 0, kind: 'crash', afterOperations: 40 }] as const
     const broken = await mosh({ ...spec, faults, restarts: 1, checkpointEverySeconds: 1e-9 })
@@ -118,7 +118,7 @@ describe('mosh', () => {
     }
   })
 
-  it.runIf(hasMnist)('learns handwritten digits', slow, async () => {
+  it.runIf(hasMnist)('learns handwritten digits', release, async () => {
     const { summary } = await runWorkload('mlp/mnist', { system: 'mosh', workers: 4, fabric: 'virtual', rows: 4000, until: { epochs: 3 } })
     expect(summary.finalMetric).toBeGreaterThan(0.85)
   })

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import type { TrainRun } from '../../../dist/index.js'
 import { run } from '../small-run.ts'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 
 const systems = [
   ['asp', { servers: 2 }],
@@ -34,7 +34,7 @@ function storeLinks({ traffic, config }: TrainRun) {
 
 describe('the traffic of a parameter server', () => {
   const others = hasMpi() ? (['virtual', 'mpi'] as const) : (['virtual'] as const)
-  it.each(systems)(`%s: the same on threads, ${others.join(' and ')}`, { ...slow, timeout: 60_000 }, async (system, systemOptions) => {
+  it.each(systems)(`%s: the same on threads, ${others.join(' and ')}`, { ...release, timeout: 60_000 }, async (system, systemOptions) => {
     const links = storeLinks(await run({ system, systemOptions, fabric: 'threads', workers: 3 }))
     const owners = Math.min(systemOptions.servers, 3)
     const [worker, count] = system === 'asp' ? ['all', 3] : [2, 1]
@@ -61,7 +61,7 @@ describe('the traffic of a parameter server', () => {
     expect(slow.train - fast.train).toBeGreaterThan((1.9 * slow.bytes) / 1e5)
   })
 
-  it('takes time on threads if the links are shaped', slow, async () => {
+  it('takes time on threads if the links are shaped', async () => {
     const { ranks } = await run({ system: 'asp', fabric: 'threads', workers: 2, network: { latencyMs: 3 } })
     expect(Math.min(...ranks.map((rank) => rank.trainSeconds))).toBeGreaterThan(24 * 2 * 3e-3)
   })

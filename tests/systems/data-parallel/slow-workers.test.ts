@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { nn, optim, schedule, type TrainRun, type TrainSpec, train } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release, slow, slowExcept } from '../../slow.ts'
 import { distance, flat, run, waveform } from '../small-run.ts'
 
 const slowed = (rank: number, factor = 3) => ({ faults: [{ rank, kind: 'slow', afterOperations: 0, factor }] }) as const
@@ -43,7 +43,7 @@ describe('asynchronous systems', () => {
     expect(distance(await learn(1e-4, { system: 'asp', ...slowed(0) }), exact) / moved).toBeLessThan(0.005)
   })
 
-  it.each(realFabrics)('share the batches on %s, and resume on other workers with their own rows', slow, async (fabric) => {
+  it.each(realFabrics)('share the batches on %s, and resume on other workers with their own rows', release, async (fabric) => {
     const spec = { system: 'easgd-async', systemOptions: { period: 4 }, partition: { kind: 'iid' }, out: folder() } as const
     const first = await run({ ...spec, fabric, workers: 3, until: { steps: 26 }, ...slowed(0, 10) })
     expect(total(batchesOf(first))).toBe(3 * 26)
@@ -72,7 +72,7 @@ describe('sharded servers', () => {
   const sblast = (more: Partial<TrainSpec>) =>
     train({ ...wide, system: 'sblast', data: waveform, optimizer: optim.lbfgs(), globalBatchSize: waveform.rows, ...more })
 
-  it('keep the traffic of backup and sblast near that of bsp', slow, async () => {
+  it('keep the traffic of backup and sblast near that of bsp', release, async () => {
     const ofBsp = busiest(await run({ ...wide, system: 'bsp' }))
     expect(busiest(await run({ ...wide, system: 'backup' })) / ofBsp).toBeLessThan(1.5)
     const ofSblast = busiest(await sblast({}))

@@ -4,7 +4,7 @@ import * as graph from '../../../dist/nn/graph/index.js'
 import { data, nn, optim, train, type TrainRun, type TrainSpec } from '../../../dist/index.js'
 import { distance, flat, sameBits } from '../small-run.ts'
 import { bytesIn } from '../traffic.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { releaseExcept } from '../../slow.ts'
 import { trainingGraph } from '../../../src/nn/training-graph.ts'
 
 const ids = 300
@@ -69,14 +69,14 @@ describe('sparse gradients give the bits of dense ones', () => {
     'hvd in buckets': { system: 'hvd', systemOptions: { bucketBytes: 1024 }, ...two },
     'local steps': { system: 'local', systemOptions: { localSteps: 3 }, ...two },
   }
-  it.each(Object.entries(cases))('%s', slowExcept(0, 1, 2), async (_, spec) => {
+  it.each(Object.entries(cases))('%s', async (_, spec) => {
     const rows = await run(false, spec)
     expect(sameBits(rows, await run(true, spec))).toBe(true)
     expect(flat(rows).every(Number.isFinite)).toBe(true)
   })
 })
 
-it('N workers equal solo with N micro-batches, bit for bit', slow, async () => {
+it('N workers equal solo with N micro-batches, bit for bit', async () => {
   const serial = await run(false, { system: 'solo', microBatches: 3 })
   const many = await run(false, { system: 'bsp', fabric: 'threads', workers: 3 })
   expect(sameBits(many, serial)).toBe(true)
@@ -98,14 +98,14 @@ describe('workers that exchange only rows give the bits of a dense all-reduce', 
     'a table that is read twice, and one without any gradient': { model: readTwice, workers: 5 },
     mpi: { fabric: 'mpi', workers: 2 },
   }
-  it.each(Object.entries(cases))('%s', slowExcept(0), async (_, spec) => {
+  it.each(Object.entries(cases))('%s', releaseExcept(0), async (_, spec) => {
     const rows = await run(false, { ...large, fabric: 'threads', ...spec })
     const dense = await run(false, { ...large, ...spec, fabric: 'virtual', system: 'hvd' })
     expect(sameBits(rows, dense)).toBe(true)
     expect(bytesIn(rows, 'gradients')).toBeLessThan(bytesIn(dense, 'gradients') / 2)
   })
 
-  it('simulations send the same bytes, and the preflight predicts them', slow, async () => {
+  it('simulations send the same bytes, and the preflight predicts them', async () => {
     const real = await run(false, { ...large, fabric: 'threads' })
     const simulated = await run(false, { ...large, fabric: 'virtual' })
     expect(sameBits(simulated, real)).toBe(true)
@@ -120,7 +120,7 @@ it('two workers equal one', async () => {
   expect(distance(await run(false, { system: 'bsp', ...two }), await run(false, {}))).toBeLessThan(1e-5)
 })
 
-it.each(['virtual', 'threads'] as const)('plx on %s shards the tables, and learns the same as solo', slowExcept(0), async (fabric) => {
+it.each(['virtual', 'threads'] as const)('plx on %s shards the tables, and learns the same as solo', releaseExcept(0), async (fabric) => {
   const alone = await run(false, {})
   // Five workers have batches of 2 and 3 rows.
   for (const workers of [2, 3, 5]) expect(distance(await run(false, { system: 'plx', fabric, workers }), alone)).toBeLessThan(1e-6)

@@ -1,7 +1,6 @@
 /** The QR decomposition of tall matrices, and the estimators that solve from it. */
 import { describe, expect, it } from 'vitest'
 import { data, fit as fitSystem, IncrementalPCA, Lasso, LinearRegression, PCA, Ridge, TruncatedSVD } from '../../../dist/index.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { rng } from '../../../dist/base/rng.js'
 
 const tsqr = { system: 'la-tsqr', workers: 5, fabric: 'virtual' } as const
@@ -44,7 +43,7 @@ describe('on nearly dependent columns', () => {
     expect(await errorOf(usual)).toBeGreaterThan(1e-5)
   })
 
-  it('finds singular values that the covariance matrix loses', slow, async () => {
+  it('finds singular values that the covariance matrix loses', async () => {
     // Läuchli's matrix, a row of ones above ε·I, has the singular values √(3 + ε²), ε and ε.
     const x = { values: Float64Array.of(1, 1, 1, 1e-9, 0, 0, 0, 1e-9, 0, 0, 0, 1e-9), rows: 4 }
     const errorOf = async (how: object) =>
@@ -69,7 +68,7 @@ describe('gives the model of the usual system', () => {
     ['dependent and constant columns', new LinearRegression(), dependent],
     ['more columns than rows', new LinearRegression(), wide],
     ['timestamps', new LinearRegression(), timestamps],
-  ] as const)('%s', slowExcept(0), async (_, estimator, { x, y, sampleWeight }) => {
+  ] as const)('%s', async (_, estimator, { x, y, sampleWeight }) => {
     const own = await estimator.clone().fit(x, y, { ...tsqr, sampleWeight })
     const other = await estimator.clone().fit(x, y, { ...usual, sampleWeight })
     expect(largestError(own.coef_, other.coef_)).toBeLessThan(1e-7)
@@ -82,7 +81,7 @@ describe('gives the model of the usual system', () => {
     ['PCA for a fraction of the variance', new PCA({ nComponents: 0.95 }), plain],
     ['PCA of dependent columns', new PCA({ nComponents: 3 }), dependent],
     ['TruncatedSVD', new TruncatedSVD({ nComponents: 3 }), plain],
-  ] as const)('%s', slowExcept(0), async (_, estimator, { x, sampleWeight }) => {
+  ] as const)('%s', async (_, estimator, { x, sampleWeight }) => {
     const own = await estimator.clone().fit(x, { ...tsqr, sampleWeight })
     const other = await estimator.clone().fit(x, { ...usual, sampleWeight })
     expect(largestError(own.components_, other.components_)).toBeLessThan(1e-9)
@@ -91,12 +90,12 @@ describe('gives the model of the usual system', () => {
     expect(largestError(loaded.transform(x).features.values, other.transform(x).features.values)).toBeLessThan(1e-4)
   })
 
-  it('with as many components as rows, if there are more columns', slow, async () => {
+  it('with as many components as rows, if there are more columns', async () => {
     const [own, other] = [await new PCA().fit(wide.x, tsqr), await new PCA().fit(wide.x, usual)]
     expect(largestError(own.explainedVariance_, other.explainedVariance_)).toBeLessThan(1e-9)
   })
 
-  it('for rows on the disk', slow, async () => {
+  it('for rows on the disk', async () => {
     const { x, y, sampleWeight } = plain
     const coefOf = async (passes: boolean) => (await new Ridge().fit(x, y, { ...tsqr, workers: 2, sampleWeight, passes })).coef_
     expect(await coefOf(true)).toEqual(await coefOf(false))

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, readRun, type RunRecord, schedule, train, type TrainRun, type TrainSpec } from '../../../dist/index.js'
 import { systems } from '../../../dist/systems/index.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { messageBytes } from '../traffic.ts'
 import { epsilonOf } from 'tutti/systems'
@@ -44,12 +43,12 @@ describe('fl-fedprox', () => {
     expect(norm(moved.map((value, i) => value + learningRate * 3 * first[i]!)) / norm(moved)).toBeLessThan(1e-3)
   })
 
-  it('equals fl-fedavg bit for bit with μ = 0', slow, async () => {
+  it('equals fl-fedavg bit for bit with μ = 0', async () => {
     const options = { share: 0.5, epochs: 2 }
     expect(flat(await run('fl-fedprox', { ...options, mu: 0 }, { workers: 3 }))).toEqual(flat(await run('fl-fedavg', options)))
   })
 
-  it('counts the partial work of stragglers, unless it is told to drop them', slow, async () => {
+  it('counts the partial work of stragglers, unless it is told to drop them', async () => {
     const options = { epochs: 8, stragglers: 0.5 }
     const [whole, partial] = [await run('fl-fedprox', { epochs: 8 }), await run('fl-fedprox', options)]
     const dropped = await run('fl-fedprox', { ...options, partialWork: false })
@@ -62,7 +61,7 @@ describe('fl-fedprox', () => {
 describe('fl-secagg', () => {
   const tolerant = { threshold: 0.5, dropouts: 1 / 3 }
 
-  it.each(maskingStages)('averages the updates that have arrived if clients drop out in the stage %s', slowExcept(2), async (dropStage) => {
+  it.each(maskingStages)('averages the updates that have arrived if clients drop out in the stage %s', async (dropStage) => {
     const share = maskingStages.indexOf(dropStage) > maskingStages.indexOf('masked') ? 1 : 0.66
     const [secure, plain] = [await run('fl-secagg', { ...tolerant, dropStage }, { workers: 3 }), await run('fl-fedavg', { share })]
     expect(distance(secure, plain)).toBeLessThan(1e-5)
@@ -70,13 +69,13 @@ describe('fl-secagg', () => {
     expect(losses[0]).toBeCloseTo(losses[1]!, 5)
   })
 
-  it('fails in one line with too few survivors', slow, async () => {
+  it('fails in one line with too few survivors', async () => {
     await expect(run('fl-secagg', { dropouts: 0.5 })).rejects.toThrow(
       'secure aggregation: too few clients are left in round 1 — expected at least 5 of 6, got 4 (lower dropouts or threshold)',
     )
   })
 
-  describe('with a worker that is lost', slow, () => {
+  describe('with a worker that is lost', () => {
     const lose = (afterOperations: number, options: object, fabric: 'virtual' | 'threads' = 'virtual') =>
       run('fl-secagg', options, { ...oneRound, fabric, workers: 3, faults: [{ rank: 2, kind: 'crash', afterOperations }] })
 
@@ -121,7 +120,7 @@ describe('fl-dp', () => {
     expect(distance(await clipped(0.5), await clipped(1e-30))).toBeCloseTo(0.01, 5)
   })
 
-  it('samples each client independently, and adds noise even to an empty round', slow, async () => {
+  it('samples each client independently, and adds noise even to an empty round', async () => {
     const how = { ...oneRound, reproducible: true, workers: 2 }
     const sizes = []
     for (const seed of [1, 2, 3]) {
@@ -135,7 +134,7 @@ describe('fl-dp', () => {
     expect(distance(empty, await initial())).toBeGreaterThan(1)
   })
 
-  it('meets a target epsilon, records it, and says whether the noise came from the seed', slow, async () => {
+  it('meets a target epsilon, records it, and says whether the noise came from the seed', async () => {
     const out = join(folder, 'target')
     const { summary } = await run('fl-dp', { share: 0.5, epsilon: 3 }, { out, until: { steps: 6 } })
     // Opacus chooses this noise.
@@ -147,7 +146,7 @@ describe('fl-dp', () => {
     )
   })
 
-  it('counts the rounds before a resume, and draws the noise of no round twice', slow, async () => {
+  it('counts the rounds before a resume, and draws the noise of no round twice', async () => {
     const [out, until] = [join(folder, 'resumed'), { steps: 8 }]
     const faults = [{ rank: 0, kind: 'crash', afterOperations: 45 }] as const
     await expect(run('fl-dp', {}, { out, until, workers: 2, faults })).rejects.toMatchObject({ code: 'PEER_LOST' })
@@ -162,7 +161,7 @@ describe('fl-dp', () => {
   })
 })
 
-it('the proximal term, secure aggregation and privacy combine in any of the systems', slow, async () => {
+it('the proximal term, secure aggregation and privacy combine in any of the systems', async () => {
   const all = { mu: 1, secure: true, noise: 1, clip: 0.5, share: 0.7, epochs: 3 }
   const how = { reproducible: true, workers: 3 }
   const combined = await run('fl-fedprox', all, how)
@@ -172,7 +171,7 @@ it('the proximal term, secure aggregation and privacy combine in any of the syst
   expect(distance(await run('fl-dp', { ...all, mu: 0 }, how), combined)).toBeGreaterThan(1e-3)
 })
 
-describe.each(['fl-fedavg', 'fl-fedprox', 'fl-secagg', 'fl-dp'])('%s with a frozen layer', slow, (system) => {
+describe.each(['fl-fedavg', 'fl-fedprox', 'fl-secagg', 'fl-dp'])('%s with a frozen layer', (system) => {
   it('sends only the trained parameters, in the bytes of its formula', async () => {
     const layers = nn.mlp([21, 200, 3])
     const model = nn.freeze(layers, layers.parameters[0]!.name)
@@ -195,6 +194,6 @@ it.each([
   ['fl-dp', { clients: 500 }, 'expected 1 to 240 clients, got 500 (change the number of clients)'],
   ['fl-dp', { epsilon: 0.01 }, 'invalid target epsilon'],
   ['fl-fedprox', { mu: 1e30, epochs: 3 }, 'the model is NaN or infinite in round 1'],
-])('%s rejects %o', slow, async (system, options, message) => {
+])('%s rejects %o', async (system, options, message) => {
   await expect(run(system, options)).rejects.toThrow(message)
 })

@@ -4,13 +4,12 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { runWorkload } from '../../../dist/experiments/workloads/run.js'
 import type { RunEvent } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
 const folder = tempFolder('unsaved-rounds')
 const options = { system: 'fl-dp', fabric: 'virtual', workers: 2, rows: 400, restarts: 1, until: { steps: 6 } } as const
 
-it('ends a run with a folder before it reports an unsaved round', slow, async () => {
+it('ends a run with a folder before it reports an unsaved round', async () => {
   const out = join(folder, 'run')
   const steps: number[] = []
   const onEvent = (event: RunEvent): void => {
@@ -24,7 +23,7 @@ it('ends a run with a folder before it reports an unsaved round', slow, async ()
   expect(steps).toEqual([])
 })
 
-it('ends a run without a folder only after a loss', slow, async () => {
+it('ends a run without a folder only after a loss', async () => {
   const file = join(folder, 'file')
   writeFileSync(file, '')
   vi.stubEnv('TUTTI_SCRATCH', file)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, train, type TrainSpec } from '../../../dist/index.js'
 import { runWhole } from '../../../dist/experiments/workloads/run.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 
 describe('ssl-labelprop', () => {
   const run = (steps: number, systemOptions: object = {}) =>
@@ -28,7 +28,7 @@ describe('al-pool', () => {
     expect(certainty(margin)).toBeLessThan(certainty(random) - 0.2)
   })
 
-  it.skipIf(!hasMpi())('asks for the same rows on mpi', slow, async () => {
+  it.skipIf(!hasMpi())('asks for the same rows on mpi', release, async () => {
     expect((await run({ fabric: 'mpi', workers: 2 })).learned).toEqual((await run({})).learned)
   })
 })
@@ -54,13 +54,13 @@ describe('ssl-fixmatch', () => {
     expect(distance(await learn({ systemOptions }), await learn({ data: images(1), systemOptions }))).toBeGreaterThan(1e-3)
   })
 
-  it.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('equals one worker on %s', slow, async (fabric) => {
+  it.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('equals one worker on %s', async (fabric) => {
     const systemOptions = { threshold: 0.6 }
     const workers = fabric === 'virtual' ? 4 : 2
     expect(distance(await learn({ systemOptions, fabric, workers }), await learn({ systemOptions }))).toBeLessThan(1e-5)
   })
 
-  it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('divides the validation rows on %s', slow, async (fabric) => {
+  it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('divides the validation rows on %s', async (fabric) => {
     // One of the four virtual workers gets no row.
     const features = images(1).features.values.slice(0, 3 * 36)
     const validation = data.fromArrays({ features, rowShape: [1, 6, 6], target: [0, 1, 1], unlabelled: 'keep' })
@@ -73,7 +73,7 @@ describe('ssl-fixmatch', () => {
     expect(distance(await scores({ fabric, workers: fabric === 'virtual' ? 4 : 2 }), alone)).toBeLessThan(1e-5)
   })
 
-  it.skipIf(!hasMpi())('equals one worker on hybrid', slow, async () => {
+  it.skipIf(!hasMpi())('equals one worker on hybrid', release, async () => {
     const systemOptions = { threshold: 0.6 }
     const hybrid = await learn({ systemOptions, fabric: 'hybrid', workers: 4, threadsPerProcess: 2 })
     expect(distance(hybrid, await learn({ systemOptions }))).toBeLessThan(1e-5)

@@ -1,7 +1,6 @@
 /** The systems for linear models on very many rows. */
 import { describe, expect, it } from 'vitest'
 import { data, type Dataset, fit as learn, type FitRun, type FitSpec } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { resumedFit } from '../resumed-fit.ts'
 import { summedBytes } from '../traffic.ts'
@@ -52,12 +51,12 @@ describe('lin-terascale', () => {
     expect(summedBytes(await learn(on('lin-terascale', three, {}, steps)))).toBe(8 * numbers * 2 * (3 - 1))
   })
 
-  it.each([1, 4])('resumes after pass %i', slow, async (steps) => {
+  it.each([1, 4])('resumes after pass %i', async (steps) => {
     const spec = { ...on('lin-terascale', three), reproducible: true }
     expect((await resumedFit(spec, steps, folder)).state).toEqual((await learn(spec)).state)
   })
 
-  it('learns the same from rows on the disk', slow, async () => {
+  it('learns the same from rows on the disk', async () => {
     const spec = on('lin-terascale', three, {}, 3)
     expect(weightsOf(await learn({ ...spec, passes: true }))).toEqual(weightsOf(await learn(spec)))
   })
@@ -81,7 +80,7 @@ describe('sgd-avg', () => {
     expect(summedBytes(await learn(on('sgd-avg', three, {}, epochs)))).toBe(8 * (2 * epochs + weights + 1) * 2 * (3 - 1))
   })
 
-  it('resumes with the own model of each worker', slow, async () => {
+  it('resumes with the own model of each worker', async () => {
     const spec = { ...on('sgd-avg', three), reproducible: true }
     expect((await resumedFit(spec, 2, folder)).state).toEqual((await learn(spec)).state)
   })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { fit as runSystem } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { mapReduceBytes } from '../map-reduce-bytes.ts'
 import lists, { keys, rounds, splits } from './map-reduce-system.ts'
 import { messageBytes } from '../traffic.ts'
@@ -25,7 +25,7 @@ it('sends the bytes of its formula, and keeps pinned splits on their workers', a
   expect(run.state['repeats']!.values[0]).toBe(splits)
 })
 
-it('gives the same outputs whenever two workers are lost', slow, async () => {
+it('gives the same outputs whenever two workers are lost', async () => {
   let [most, bothPhases] = [0, 0]
   for (let after = 1; after < 50; after += 3) {
     const faults = [crash(1, after), crash(3, 1 + ((7 * after) % 40))]
@@ -51,7 +51,7 @@ describe('a large broadcast', () => {
     expect([copies[0], Math.max(...copies)]).toEqual([1, 2])
   })
 
-  it('arrives whenever two workers that relay it are lost', slow, async () => {
+  it('arrives whenever two workers that relay it are lost', async () => {
     for (let after = 1; after < 9; after++) {
       const faults = [crash(7, after), crash(6, 1 + ((3 * after) % 8))]
       expect((await runSystem({ ...spec, workers: 8, systemOptions, faults })).state['values']!.values).toEqual(right)
@@ -59,7 +59,7 @@ describe('a large broadcast', () => {
   })
 })
 
-it.runIf(hasMpi())('runs on mpi', slow, async () => {
+it.runIf(hasMpi())('runs on mpi', release, async () => {
   expect((await runSystem({ ...spec, workers: 3, fabric: 'mpi' })).state['values']!.values).toEqual(right)
 })
 
@@ -77,7 +77,7 @@ describe('backup tasks', () => {
   // The broadcast is larger than the outbox.
   const systemOptions = { backups: true, padding: 1_500_000 }
 
-  it('finish long before the simulated timeout, whenever one worker hangs and another is lost', slow, async () => {
+  it('finish long before the simulated timeout, whenever one worker hangs and another is lost', async () => {
     for (let after = 1; after < 70; after += 7) {
       const { state, summary } = await runSystem({ ...spec, systemOptions, timeoutMs: 1e6, faults: [hang(1, after), crash(3, 75 - after)] })
       expect(state['values']!.values).toEqual(right)
@@ -99,7 +99,7 @@ describe('backup tasks', () => {
     await expect(run('never', 2)).rejects.toThrow('backups: too few workers')
   })
 
-  it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))('leave stragglers behind on %s', slow, async (fabric) => {
+  it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))('leave stragglers behind on %s', release, async (fabric) => {
     const { state, ranks } = await runSystem({ ...spec, fabric, faults: [hang(1, 3)], systemOptions: { ...systemOptions, stuck: 2 } })
     expect(state['values']!.values).toEqual(right)
     expect(ranks.map(({ error }) => /until the end of the run/.test(error?.message ?? ''))).toEqual([false, true, true, false])

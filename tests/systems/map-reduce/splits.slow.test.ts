@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { data, fit as runSystem } from '../../../dist/index.js'
 import { rng } from '../../../src/base/rng.ts'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release, slowSample } from '../../slow.ts'
 import { useOwnProcesses } from '../../own-processes.ts'
 
 const size = { rows: 1200, testRows: 0 }
@@ -26,12 +26,12 @@ const specs = [
 ]
 const alone = { fabric: 'virtual', workers: 1 } as const
 
-it.runIf(hasMpi()).each(specs)('$system reads its splits on mpi', slow, async (spec) => {
+it.runIf(hasMpi()).each(specs)('$system reads its splits on mpi', slowSample(0), async (spec) => {
   const spread = { ...spec, fabric: 'mpi', workers: 2 } as const
   expect((await runSystem(spread)).state).toEqual((await runSystem({ ...spec, ...alone })).state)
 })
 
-it.each(specs)('$system learns the same with backups and a worker that hangs', slowExcept(0), async (spec) => {
+it.each(specs)('$system learns the same with backups and a worker that hangs', async (spec) => {
   const faults = [{ rank: 1, kind: 'hang', afterOperations: 2 }] as const
   const run = await runSystem({
     ...spec,
@@ -92,7 +92,7 @@ it.runIf(hasMpi()).each([
   // Both processes map. With these options, they together hold one index, or a quarter of the rows.
   { system: 'boost-mr-grid', rowsOf: countRows, share: 0.8, systemOptions: { rounds: 1, parallel: 'terms' } },
   { system: 'svm-mrsmo', rowsOf: countRows, share: 0.2, systemOptions: { kernel: 'linear', splits: 8 } },
-])('two processes of $system hold less than 1.5 copies of the rows', slow, async ({ rowsOf, share, ...spec }) => {
+])('two processes of $system hold less than 1.5 copies of the rows', release, async ({ rowsOf, share, ...spec }) => {
   using _ = useOwnProcesses()
   const bytesFor = async (rows: number) => {
     const { ranks } = await runSystem({ ...spec, data: rowsOf(rows, share), fabric: 'mpi', workers: 2 })

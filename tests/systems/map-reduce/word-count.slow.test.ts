@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { countWords, readRun } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { mapReduceBytes } from '../map-reduce-bytes.ts'
 import { messageBytes } from '../traffic.ts'
 
@@ -50,14 +50,14 @@ it('gives the same counts if the threads of a mapper and a reducer are killed', 
   expect(readRun(out).ranks.flatMap(({ rank, error }) => (error ? [rank] : []))).toEqual([1, 3])
 })
 
-it.runIf(hasMpi())('on mpi, a killed process ends the run, which resumes with the same counts', slow, async () => {
+it.runIf(hasMpi())('on mpi, a killed process ends the run, which resumes with the same counts', release, async () => {
   const out = folder()
   const how = { fabric: 'mpi', workers: 3, out, checkpointEverySeconds: 0, systemOptions: { splits: 2, jobBytes: 2000 } } as const
   await expect(countWords(text, { ...how, faults: [crash(2, 40)] })).rejects.toMatchObject({ code: 'PEER_LOST' })
   expect(await countWords(text, { ...how, resume: out })).toEqual(right)
 })
 
-it('accepts an empty text, and rejects other values in one line', slow, async () => {
+it('accepts an empty text, and rejects other values in one line', async () => {
   expect(await countWords('', { fabric: 'virtual', workers: 3 })).toEqual(new Map())
   await expect(countWords(['a'] as never)).rejects.toThrow('countWords: invalid text — expected a string or bytes')
 })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { data, fit as fitSystem, matmul, type RunRecord } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { blockRange } from 'tutti/systems'
 import { rng } from '../../../dist/base/rng.js'
 
@@ -62,7 +62,7 @@ describe('matmul', () => {
     ['mm-cannon', 4, elementsOfLayers(2, 1)],
     ['mm-25d', 4, elementsOfLayers(2, 1)],
     ['mm-25d', 8, elementsOfLayers(2, 2)],
-  ])('%s on %i workers gives the exact product, and sends %i elements', slowExcept(0, 1, 2), async (system, workers, elements) => {
+  ])('%s on %i workers gives the exact product, and sends %i elements', async (system, workers, elements) => {
     const systemOptions = system === 'mm-summa' ? { panel: 4 } : {}
     const { values, rows, columns, run } = await matmul(a, b, { system, systemOptions, workers, fabric: 'virtual' })
     expect({ values, rows, columns }).toEqual({ values: product, rows: m, columns: n })
@@ -74,7 +74,7 @@ describe('matmul', () => {
     ['mm-summa', 6],
     ['mm-cannon', 9],
     ['mm-25d', 8],
-  ])('%s works if some of %i workers have empty blocks', slow, async (system, workers) => {
+  ])('%s works if some of %i workers have empty blocks', async (system, workers) => {
     for (const [rows, inner, columns] of [
       [1, 2, 9],
       [9, 1, 1],
@@ -88,12 +88,12 @@ describe('matmul', () => {
     ['mm-summa', 'threads', 2],
     ['mm-cannon', 'mpi', 4],
     ['mm-25d', 'hybrid', 8],
-  ] as const)('%s gives the product on %s', slow, async (system, fabric, workers) => {
+  ] as const)('%s gives the product on %s', release, async (system, fabric, workers) => {
     if (fabric !== 'threads' && !hasMpi()) return
     expect((await matmul(a, b, { system, fabric, workers })).values).toEqual(product)
   })
 
-  it('reads the blocks from the disk', slow, async () => {
+  it('reads the blocks from the disk', async () => {
     const tall = example(1300, 3, 7)
     expect((await matmul(tall.a, tall.b, { workers: 4, fabric: 'virtual', passes: true })).values).toEqual(tall.product)
   })
@@ -122,7 +122,7 @@ it.each([
   ['mm-summa', 4],
   ['mm-cannon', 9],
   ['mm-25d', 18],
-])('%s resumes after its first step with the same product', slow, async (system, workers) => {
+])('%s resumes after its first step with the same product', async (system, workers) => {
   const rows = await data.load('linear', { rows: 25, dims: 14, testRows: 0 })
   const spec = { system, workers, data: rows, fabric: 'virtual' } as const
   const out = join(folder, system)

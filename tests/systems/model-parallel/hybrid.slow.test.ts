@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainSpec } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
+import { slowSample } from '../../slow.ts'
 
 const labels = { target: Int32Array.from({ length: 100 }, (_, i) => i % 3), classes: ['a', 'b', 'c'] }
 const images = {
@@ -29,7 +30,7 @@ const cases: [string, Partial<TrainSpec>][] = [
 ]
 
 describe.skipIf(!hasMpi())('on 2 processes of 2 threads', () => {
-  it.each(cases)('%s learns the same as on virtual', async (system, own) => {
+  it.each(cases)('%s learns the same as on virtual', slowSample(0), async (system, own) => {
     const spec = { ...images, system, workers: 4, until: { steps: 12 }, evaluateEvery: 6, driver: 'onnxruntime', ...own } as const
     expect(
       distance(await run({ ...spec, fabric: 'hybrid', threadsPerProcess: 2 }), await run({ ...spec, fabric: 'virtual' })),

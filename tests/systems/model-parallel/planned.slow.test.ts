@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../../dist/index.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { distance, run } from '../small-run.ts'
 import { plannerNames } from '../../../src/nn/planners/table.ts'
 
@@ -41,7 +40,7 @@ it.each([
   ['0-3:inputs4/0-3:units4/0-2:inputs3/0-3:units4', 1],
   ['0-1/2-3:units2/1-2/0-2', 3],
   ['3/1/3/1', 2],
-])('%s with %i micro-batches', slowExcept(0), async (plan, microBatches) => {
+])('%s with %i micro-batches', async (plan, microBatches) => {
   const losses: number[] = []
   const onEvent = (event: { type: string; loss?: number }) => void (event.type === 'step' && losses.push(event.loss!))
   const result = await run({ ...spec, system: 'planned', workers: 4, systemOptions: { plan, microBatches } }, { onEvent })
@@ -51,7 +50,7 @@ it.each([
   expect(last).toBeCloseTo(losses.at(-1)!, 4)
 })
 
-it.each(plannerNames)('the plan of %s', slow, async (planner) => {
+it.each(plannerNames)('the plan of %s', async (planner) => {
   expect(distance(await planned(planner), serial)).toBeLessThan(1e-5)
 })
 
@@ -63,13 +62,13 @@ it('sends the partial sums of a split layer instead of its gradient', async () =
   expect(floats('gradients')).toBe(2 * (16 + 16 + 48 + 16))
 })
 
-it('resumes with another plan', slow, async () => {
+it('resumes with another plan', async () => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-planned-'))
   await planned('0/1/0-3:units2:inputs2/2', { out, until: { steps: 3 } })
   expect(distance(await planned('0-1/0-3:units2:inputs2/3/3', { out, resume: out }), serial)).toBeLessThan(1e-5)
 })
 
-it('batch norm uses the rows of the workers of its layer', slow, async () => {
+it('batch norm uses the rows of the workers of its layer', async () => {
   const model = network((x) => nn.batchNorm(x))
   expect(distance(await planned('0-1:units2/2/0-3/1-3', { model }), await run({ ...spec, model, microBatches: 2 }))).toBeLessThan(1e-5)
 })

@@ -5,15 +5,15 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim } from '../../../dist/index.js'
 import { distance, run, sameBits } from '../small-run.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { slowSample } from '../../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const model = nn.mlp([21, 32, 16, 3])
 const spec = { model, optimizer: momentum, driver: 'onnxruntime' } as const
 const fabrics = ['virtual', 'threads'] as const
 
-describe.each(fabrics)('on %s', slowExcept(0), (fabric) => {
-  it.each([2, 3])('gpipe in %i stages has the bits of solo with as many micro-batches', slowExcept(0), async (workers) => {
+describe.each(fabrics)('on %s', (fabric) => {
+  it.each([2, 3])('gpipe in %i stages has the bits of solo with as many micro-batches', async (workers) => {
     const serial = await run({ ...spec, system: 'solo', microBatches: 4 })
     for (const recompute of ['never', 'always'])
       expect(sameBits(await run({ ...spec, system: 'gpipe', fabric, workers, systemOptions: { recompute } }), serial)).toBe(true)
@@ -73,12 +73,12 @@ describe.each([
   ['alex2', 2, {}],
   ['alex2', 4, {}],
   ['tp', 4, {}],
-] as const)('%s on %i workers %o', slowExcept(0), (system, workers, systemOptions) => {
-  it.each(fabrics)('learns the same as solo, on %s', async (fabric) => {
+] as const)('%s on %i workers %o', (system, workers, systemOptions) => {
+  it.each(fabrics)('learns the same as solo, on %s', slowSample(0), async (fabric) => {
     expect(distance(await run({ ...onImages, system, fabric, workers, systemOptions }), await serial)).toBeLessThan(1e-5)
   })
 
-  it('resumes as bsp', async () => {
+  it('resumes as bsp', slowSample(0), async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-spread-'))
     await run({ ...onImages, system, workers, systemOptions, until: { steps: 12 }, out })
     const on = await run({ ...onImages, system: 'bsp', workers: 2, out, resume: out })
@@ -86,7 +86,7 @@ describe.each([
   })
 })
 
-it('owt sums only the gradients of convolutions, whose batch norms see the rows of one worker, as in bsp', slow, async () => {
+it('owt sums only the gradients of convolutions, whose batch norms see the rows of one worker, as in bsp', async () => {
   const normal = { ...onImages, model: convolutional({ isNormal: true }), globalBatchSize: 48, workers: 2, fabric: 'virtual' } as const
   const [own, full] = [await run({ ...normal, system: 'owt' }), await run({ ...normal, system: 'bsp' })]
   expect(distance(own, full)).toBeLessThan(1e-5)
@@ -97,21 +97,17 @@ it('owt sums only the gradients of convolutions, whose batch norms see the rows 
   expect(summed(full)).toBeGreaterThan(3 * summed(own))
 })
 
-it.each(fabrics)(
-  'workers that share the first stage of pdream learn the same as one worker there, on %s',
-  slowExcept(0),
-  async (fabric) => {
-    // Two layers, so one for each stage, however many workers share the first.
-    const two = nn.model('two', { image: [1, 8, 8] }, ({ image }) =>
-      nn.dense(nn.dropout(nn.flatten(nn.relu(nn.conv2d(image, 8, 3))), 0.2), 3),
-    )
-    const { gradClipNorm: _, ...unclipped } = onImages
-    const piped = { ...unclipped, model: two, system: 'pdream', fabric } as const
-    const straight = await run({ ...piped, workers: 2 })
-    expect(distance(await run({ ...piped, workers: 4, systemOptions: { replicas: 3 } }), straight)).toBeLessThan(1e-5)
-    await expect(run({ ...piped, workers: 2, systemOptions: { replicas: 2 } })).rejects.toThrow(/fewer replicas than workers/)
-  },
-)
+it.each(fabrics)('workers that share the first stage of pdream learn the same as one worker there, on %s', async (fabric) => {
+  // Two layers, so one for each stage, however many workers share the first.
+  const two = nn.model('two', { image: [1, 8, 8] }, ({ image }) =>
+    nn.dense(nn.dropout(nn.flatten(nn.relu(nn.conv2d(image, 8, 3))), 0.2), 3),
+  )
+  const { gradClipNorm: _, ...unclipped } = onImages
+  const piped = { ...unclipped, model: two, system: 'pdream', fabric } as const
+  const straight = await run({ ...piped, workers: 2 })
+  expect(distance(await run({ ...piped, workers: 4, systemOptions: { replicas: 3 } }), straight)).toBeLessThan(1e-5)
+  await expect(run({ ...piped, workers: 2, systemOptions: { replicas: 2 } })).rejects.toThrow(/fewer replicas than workers/)
+})
 
 it('options that need the whole gradient or whole layers are rejected', async () => {
   await expect(run({ ...spec, system: 'pdream', workers: 2, gradClipNorm: 1 })).rejects.toThrow(/pdream: .*gradClipNorm/)
@@ -119,7 +115,7 @@ it('options that need the whole gradient or whole layers are rejected', async ()
   await expect(run({ ...even, system: 'tp', workers: 2, optimizer: optim.lamb({ learningRate: 0.01 }) })).rejects.toThrow(/tp: lamb/)
 })
 
-it('a checkpoint of two stages resumes with three stages and with bsp', slow, async () => {
+it('a checkpoint of two stages resumes with three stages and with bsp', async () => {
   const whole = await run({ ...spec, system: 'solo', microBatches: 4 })
   for (const [system, workers] of [
     ['gpipe', 3],

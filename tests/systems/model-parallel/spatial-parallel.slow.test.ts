@@ -8,7 +8,7 @@ import { systems } from '../../../dist/systems/index.js'
 import { withReplaced } from '../../../src/engine/program/program.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { defineSystem } from 'tutti/systems'
 import type { ProgramSystem } from '../../../src/systems/define.ts'
 
@@ -53,7 +53,7 @@ const onImages = { ...shared, model: images, data: waves([1, 16, 8]) } as const
 describe.each([
   ['volumes', onVolumes],
   ['images', onImages],
-] as const)('oyama on %s', slowExcept(1), (_, spec) => {
+] as const)('oyama on %s', (_, spec) => {
   const serial = run({ ...spec, system: 'solo' })
 
   it.each([
@@ -64,11 +64,11 @@ describe.each([
     expect(distance(await run(spread), await serial)).toBeLessThan(1e-5)
   })
 
-  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('learns the same as solo on %s', slow, async (fabric) => {
+  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('learns the same as solo on %s', release, async (fabric) => {
     expect(distance(await run({ ...spec, system: 'oyama', fabric, workers: 2 }), await serial)).toBeLessThan(1e-5)
   })
 
-  it('resumes as bsp', async () => {
+  it('resumes as bsp', release, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-space-'))
     await run({ ...spec, system: 'oyama', fabric: 'virtual', workers: 4, until: { steps: 4 }, out })
     const on = await run({ ...spec, system: 'bsp', fabric: 'virtual', workers: 2, out, resume: out })
@@ -84,7 +84,7 @@ it('neighbours exchange the halos of their slabs, and the gradients of those', a
   expect(sent).toBe(4 * (first + 2 * others) * onVolumes.globalBatchSize * length.until.steps)
 })
 
-it('the halos from both neighbours of a layer travel together', slow, async () => {
+it('the halos from both neighbours of a layer travel together', async () => {
   const spec = { ...onVolumes, fabric: 'virtual', workers: 2, network: { latencyMs: 1000 }, costs: 'fixed', until: { steps: 1 } } as const
   const inTurns = defineSystem({
     ...(systems.oyama as ProgramSystem),
@@ -99,7 +99,7 @@ it('the halos from both neighbours of a layer travel together', slow, async () =
   expect(apart.summary.trainSeconds - together.summary.trainSeconds).toBeCloseTo(3, 1)
 })
 
-it('batch norms see all slabs of an image', slow, async () => {
+it('batch norms see all slabs of an image', async () => {
   const model = nn.model('normed', { image: [1, 16, 8] }, ({ image }) => {
     const first = nn.relu(nn.batchNorm(nn.conv2d(image, 6, 3, { padding: 1 })))
     return nn.dense(nn.flatten(nn.maxPool(nn.batchNorm(nn.conv2d(first, 4, 3, { padding: 1 })), 2)), 3)

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { nn, optim } from '../../../dist/index.js'
 import { distance, run, sameBits } from '../small-run.ts'
-import { slow } from '../../slow.ts'
 import { applyUpdate, defineSystem, trainingProgram } from 'tutti/systems'
 import { greedyStagesOf } from '../../../src/engine/sharding/greedy-stages.ts'
 
@@ -43,7 +42,7 @@ it('resumes with its own auxiliary classifiers, and rejects others', async () =>
   await expect(other).rejects.toThrow(/was written by a Program that learns differently/)
 })
 
-it.each(['virtual', 'threads'] as const)('with a buffer, no worker waits for a slow module: %s', slow, async (fabric) => {
+it.each(['virtual', 'threads'] as const)('with a buffer, no worker waits for a slow module: %s', async (fabric) => {
   const slow = { ...spec, fabric, workers: 3, faults: [{ rank: 1, kind: 'slow', afterOperations: 0, factor: 8 }] } as const
   const buffered = await run({ ...slow, systemOptions: { buffer: 5 } })
   const messages = (from: number) =>

@@ -6,7 +6,6 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../../dist/index.js'
 import { distance, run, sameBits } from '../small-run.ts'
 import { type Recursion, stalePerceptron } from './stale-perceptron.ts'
-import { slow, slowExcept } from '../../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const virtual = { fabric: 'virtual', driver: 'onnxruntime', optimizer: momentum } as const
@@ -54,7 +53,7 @@ describe('stages read the weight versions that the papers describe', () => {
     ['spect', {}, flows['spect']!],
     ['fdg', { shrink: 0.5 }, { ...flows['fdg']!, shrink: 0.5 }],
     ['fdg', { shrink: 1, weights: 'stash' }, { forward: delayed, backward: delayed }],
-  ] as const)('%s %o', slowExcept(0), async (system, systemOptions, flow) => {
+  ] as const)('%s %o', async (system, systemOptions, flow) => {
     const expected = byHand(flow)
     expect(distance(await run({ ...spec, system, systemOptions, workers: K }), expected)).toBeLessThan(1e-5)
     expect(distance(byHand(serial), expected)).toBeGreaterThan(1e-3)
@@ -65,7 +64,7 @@ describe('stages read the weight versions that the papers describe', () => {
     ['spect', 4, 'bsp', 2],
     ['gpipe', 2, 'pdream', 4],
     ['tp', 2, 'fdg', 4],
-  ] as const)('a checkpoint of %s on %i workers resumes as %s on %i', slowExcept(0), async (first, ranks, second, workers) => {
+  ] as const)('a checkpoint of %s on %i workers resumes as %s on %i', async (first, ranks, second, workers) => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-stages-'))
     const options = { systemOptions: second === 'fdg' ? { shrink: 1 } : {} }
     await run({ ...spec, system: first, workers: ranks, until: { steps: round }, out })
@@ -85,7 +84,7 @@ it.each(['fdg', 'gpipe'])('%s resumes between two evaluations, and takes the req
   expect(metrics.filter(({ kind, step }) => kind === 'evaluation' && step > 6).map(({ step }) => step)).toEqual([8, 12, 16, 17])
 })
 
-it('gpipe has the bits of solo with as many micro-batches, and sends no gradients', slow, async () => {
+it('gpipe has the bits of solo with as many micro-batches, and sends no gradients', async () => {
   const tied = nn.model('tied', { tokens: { shape: [8], dtype: 'int32' } }, ({ tokens }) => {
     const weight = nn.parameter(tokens, 'letters', [12, 16], { init: nn.init.normal(0.1) })
     const hidden = nn.dropout(nn.tanh(nn.dense(nn.embedding(tokens, 12, 16, { weight }), 16)), 0.1)
@@ -104,7 +103,7 @@ it('gpipe has the bits of solo with as many micro-batches, and sends no gradient
   }
 })
 
-it('tp equals solo to 1e-5 after 100 steps with momentum, with two sums per pair of layers', slow, async () => {
+it('tp equals solo to 1e-5 after 100 steps with momentum, with two sums per pair of layers', async () => {
   const steps = 100
   const long = { ...onText, until: { steps }, evaluateEvery: steps }
   const shared = await run({ ...long, system: 'tp', workers: 2 })

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { readRun, recommendTexts } from '../../../dist/index.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { mapReduceBytes } from '../map-reduce-bytes.ts'
 import { messageBytes } from '../traffic.ts'
 
@@ -15,7 +14,7 @@ const golden = JSON.parse(readFileSync(new URL('../../golden/similar-texts.json'
 const { items, queries } = golden
 const how = { queries, count: 6, fabric: 'virtual', workers: 2 } as const
 
-it.each(similarities)('%s equals scikit-learn', slowExcept(0), async (similarity) => {
+it.each(similarities)('%s equals scikit-learn', async (similarity) => {
   const expected = golden[similarity].map((row) =>
     [...row.entries()]
       .filter(([, value]) => value > 0)
@@ -42,12 +41,12 @@ it('sends the bytes of its formula', async () => {
   expect(messageBytes(readRun(out))).toBe(mapReduceBytes(3, jobs))
 })
 
-it('without queries, each text gets the other texts that share a term with it', slow, async () => {
+it('without queries, each text gets the other texts that share a term with it', async () => {
   const lists = await recommendTexts(['red apple', 'green apple pie', 'blue sky', 'red apple', ''])
   expect(lists.map((list) => list.map(({ item }) => item))).toEqual([[3, 1], [0, 3], [], [0, 1], []])
 })
 
-it('ignores terms that are more common than maxDf', slow, async () => {
+it('ignores terms that are more common than maxDf', async () => {
   expect(await recommendTexts(['the cat', 'the dog', 'the cow'], { systemOptions: { maxDf: 0.9 } })).toEqual([[], [], []])
 })
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { data, fit as fitSystem, MatrixFactorization } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { rng } from '../../../dist/base/rng.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'dsgd-'))
@@ -40,13 +40,13 @@ it('sends 4(f+1)·I bytes per worker and epoch, in one message per stratum', asy
   expect(links.reduce((sum, { bytes }) => sum + bytes, 0)).toBe(6 * 4 * 4 * (3 + 1) * items + 8 * messages)
 })
 
-it('lets the bold driver raise a rate that is too low', slow, async () => {
+it('lets the bold driver raise a rate that is too low', async () => {
   const errorOf = async (boldDriver: boolean) =>
     (await fitSystem({ ...spec, maxSteps: 100, systemOptions: { factors: 3, rate: 0.001, decay: 0, boldDriver } })).summary.finalMetric!
   expect(await errorOf(true)).toBeLessThan((await errorOf(false)) / 2)
 })
 
-it('gives the same factors on every fabric, and after resuming', slow, async () => {
+it('gives the same factors on every fabric, and after resuming', release, async () => {
   const { state } = await fitSystem(spec)
   const out = join(folder, 'run')
   await fitSystem({ ...spec, out, maxSteps: 3, fabric: 'threads' })

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, fit as run, type FitRun, type FitSpec, type RunEvent } from '../../../dist/index.js'
 import { factorsFrom, ratingsOf } from '../../../dist/systems/recommendation/parts/factors.js'
-import { slow } from '../../slow.ts'
 
 describe('mf-nomad', () => {
   /** Ratings by two factors and biases, without noise: 40 users, 30 items, two of three pairs. */
@@ -38,7 +37,7 @@ describe('mf-nomad', () => {
     for (const workers of [1, 4]) expect(error(await factorise({ workers }))).toBeLessThan(0.2)
   })
 
-  it('sends items in bundles, and fewer of them to a slow worker', slow, async () => {
+  it('sends items in bundles, and fewer of them to a slow worker', async () => {
     const many = ratingsFor(Array.from({ length: 24_000 }, (_, n) => [n % 12, Math.floor(n / 12)] as const))
     const faults = [{ rank: 3, kind: 'slow', afterOperations: 0, factor: 3 }] as const
     const { traffic } = await factorise({ data: many, workers: 4, maxSteps: 8, systemOptions: { factors: 50 }, faults })
@@ -47,7 +46,7 @@ describe('mf-nomad', () => {
     expect(sentTo(2).bytes / sentTo(2).messages).toBeGreaterThan(5 * 4 * 53)
   })
 
-  it('resumes a finished run with any number of workers', slow, async () => {
+  it('resumes a finished run with any number of workers', async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-graphs-'))
     const half = await factorise({ workers: 3, out, maxSteps: 20 })
     const whole = await factorise({ workers: 2, out, resume: out })

@@ -1,7 +1,7 @@
 /** The traffic, the policy lag and the images of `rl-impala` and `rl-a3c`. tests/systems/reinforcement/reinforcement.slow.test.ts has their defining steps. */
 import { expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, train } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { messageBytes } from '../traffic.ts'
 
 const learn = (spec: Partial<AgentSpec>): Promise<AgentRun> =>
@@ -23,18 +23,18 @@ it('rl-impala sends the bytes of its formula, and one actor has no lag', async (
 it.each([
   ['rl-impala', 5],
   ['rl-a3c', 4],
-])('%s: with four actors, the lag is about three updates', slow, async (system, workers) => {
+])('%s: with four actors, the lag is about three updates', async (system, workers) => {
   const run = await learn({ system, workers, until: { steps: 10_000 }, evaluateEvery: 5000, systemOptions: { stepMs: 1 } })
   expect(Math.abs(lagOf(run)! - 3)).toBeLessThan(0.5)
 })
 
-it('rl-a3c sends no messages, and learns from images with one body', slow, async () => {
+it('rl-a3c sends no messages, and learns from images with one body', async () => {
   const run = await learn({ system: 'rl-a3c', environment: 'minatar/breakout', workers: 2, until: { steps: 300 } })
   expect(messageBytes(run)).toBe(0)
   expect(Object.keys(run.learned).filter((name) => name.startsWith('critic.'))).toEqual([])
 })
 
-it('an actor waits for the slowest of its uneven environments', slow, async () => {
+it('an actor waits for the slowest of its uneven environments', async () => {
   const rateOf = async (environments: number, stepSpread: number): Promise<number> => {
     const systemOptions = { environments, stepMs: 100, stepSpread }
     return (await learn({ system: 'rl-a3c', workers: 1, until: { steps: 1000 * environments }, systemOptions })).summary.samplesPerSecond
@@ -44,7 +44,7 @@ it('an actor waits for the slowest of its uneven environments', slow, async () =
   expect(Math.abs((await rateOf(2, 0)) / (await rateOf(2, 1)) - 1.52)).toBeLessThan(0.25)
 })
 
-it('rl-a3c learns Breakout with a dense network, although the gradients of eight workers are stale', slow, async () => {
+it('rl-a3c learns Breakout with a dense network, although the gradients of eight workers are stale', release, async () => {
   const game = { environment: 'minatar/breakout', model: { hidden: [64] }, until: { steps: 150_000 }, evaluationEpisodes: 50 }
   // A random policy earns 0.5.
   expect((await learn({ ...game, system: 'rl-a3c', workers: 8 })).summary.finalMetric).toBeGreaterThan(2)

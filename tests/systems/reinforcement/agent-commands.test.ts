@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest'
 import { loadPolicy, readRun } from '../../../dist/index.js'
 import { tutti } from '../../cli/run-command.ts'
 import { startCommand } from '../../cli/start-command.ts'
-import { slow } from '../../slow.ts'
+import { release, slow, slowSample } from '../../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'agent-commands-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -38,7 +38,7 @@ it('stops at the return that solves a custom environment, and survives a picture
   expect(await resultOf('play', out, '--environment', file)).toMatchObject({ mean: 1 })
 })
 
-it.each(['SIGINT', 'SIGKILL'] as const)('resumes after %s', slow, async (signal) => {
+it.each(['SIGINT', 'SIGKILL'] as const)('resumes after %s', slowSample(0), async (signal) => {
   const out = join(folder, signal)
   const flags = ['--steps', '1000000000', '--evaluate-every', '1000', '--checkpoint-every-seconds', '0', '--out', out]
   const command = startCommand(['run', '--environment', 'catch', ...flags])
@@ -55,7 +55,7 @@ it.each(['SIGINT', 'SIGKILL'] as const)('resumes after %s', slow, async (signal)
   expect(readRun(out).summary).toMatchObject({ status: 'done', resumedAt: step })
 })
 
-it('compares systems in an environment, and shows their agents', slow, async () => {
+it('compares systems in an environment, and shows their agents', release, async () => {
   const out = join(folder, 'compared')
   const flags = ['--systems', 'rl-a3c,rl-impala', '--workers', '2', '--fabrics', 'virtual', '--until', 'return=-1', '--out', out]
   await resultOf('compare', '--environment', 'catch', ...flags)

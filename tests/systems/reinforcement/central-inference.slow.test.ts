@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, fit as fitRoles, nn, train } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { resultOf } from '../../engine/message-systems.ts'
 import { messageBytes } from '../traffic.ts'
 import { counting, type Seen } from './counting-server.ts'
@@ -41,7 +41,7 @@ describe('rl-seed', () => {
     expect(messageBytes(await run('rl-seed'))).toBe(66 * (4 * 8 * (2 + 3) + 8) + 65 * (4 * 8 + 8) + framing)
   })
 
-  it('remembers a cue with r2d2, but not without memory', { ...slow, timeout: 480_000 }, async () => {
+  it('remembers a cue with r2d2, but not without memory', { ...release, timeout: 480_000 }, async () => {
     const returnWith = async (memory: number, steps: number): Promise<number | undefined> => {
       const spec = { environment: 'memory-chain', workers: 3, until: { steps, return: 0.95 }, evaluationEpisodes: 100 }
       return (await run('rl-seed', { ...spec, systemOptions: { learner: 'r2d2', memory } })).summary.finalMetric
@@ -66,7 +66,7 @@ describe('rl-coknight', () => {
     expect(bytes).toBe(66 * (4 * 8 * (2 + 3) + 12) + 65 * 4 * 8 * 4 + 65 * (4 * 8 + 8) + 2 * parameters + framing)
   })
 
-  it('acts as rl-seed does if a device computes the first layers', slow, async () => {
+  it('acts as rl-seed does if a device computes the first layers', async () => {
     // The outputs of the second layer are the cheapest to send. The optimiser's state depends on all actions.
     const systemOptions = { refresh: 1000, linkMBps: 10, learningRate: 0 }
     const split = await run('rl-coknight', { model, systemOptions: { ...systemOptions, price: 2 } })
@@ -89,12 +89,12 @@ describe('rl-coknight', () => {
     expect(await sharesWith({}, [{ rank: 2, kind: 'slow', afterOperations: 50, factor: 3 }])).toEqual([1, 0])
   })
 
-  it('keeps the layers of a device with a slow link, and takes layers back if another device falls silent', slow, async () => {
+  it('keeps the layers of a device with a slow link, and takes layers back if another device falls silent', async () => {
     expect(await sharesWith({ price: 2, linkSpread: 1e7 })).toEqual([1, 0])
     expect(await sharesWith({ speedSpread: 2 }, [{ rank: 2, kind: 'slow', afterOperations: 50, factor: 1e4 }])).toEqual([0])
   })
 
-  it('lets devices that compute the whole policy improve', slow, async () => {
+  it('lets devices that compute the whole policy improve', async () => {
     const returns: number[] = []
     const spec = { environment: 'cart-pole', fabric: 'virtual', workers: 2, until: { steps: 20_000 }, evaluationEpisodes: 1 } as const
     await train(
@@ -110,7 +110,7 @@ describe.each([
   ['rl-seed', {}],
   ['rl-seed', { learner: 'r2d2', memory: 4, unroll: 4, burnIn: 1, start: 8, sequences: 8, samplesPerInsert: 1 }],
   ['rl-coknight', { cut: 'device' }],
-])('%s with %j', slow, (system, systemOptions) => {
+])('%s with %j', (system, systemOptions) => {
   it('replaces an actor, and resumes with its optimiser', async () => {
     const spec = { workers: 3, systemOptions, until: { steps: 2048 }, out: mkdtempSync(join(folder, 'run-')) }
     const first = await run(system, { ...spec, faults: [{ rank: 2, kind: 'crash', afterOperations: 20 }] })

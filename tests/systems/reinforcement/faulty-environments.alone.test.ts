@@ -6,7 +6,7 @@ import { readRun, train } from '../../../dist/index.js'
 import { tutti } from '../../cli/run-command.ts'
 import { runCommand, startCommand } from '../../cli/start-command.ts'
 import { useOwnProcesses } from '../../own-processes.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release, slow, slowExcept } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
 const folder = tempFolder('faulty-environments')
@@ -52,7 +52,7 @@ it('resumes with a note after a repair, unless the actions have changed', slow, 
   expect(readRun(out).summary.resumedAt).toBeGreaterThan(0)
 })
 
-it("exits with 1 if a user's system fails with any code, and resumes with a note after its repair", slow, async () => {
+it("exits with 1 if a user's system fails with any code, and resumes with a note after its repair", release, async () => {
   const [file, out] = [join(folder, 'system.ts'), join(folder, 'system')]
   const write = (bug: string): void =>
     writeFileSync(
@@ -79,7 +79,7 @@ const hangsAt = (call: number): string => `step() { if (++calls === ${call}) for
 it.each([
   ['the measurement', 1],
   ['the run', 2500],
-])('ends at the timeout if a step of %s never returns', slow, async (_, call) => {
+])('ends at the timeout if a step of %s never returns', release, async (_, call) => {
   const run = train({ environment: coin(`hangs-${call}`, hangsAt(call)), fabric: 'virtual', timeoutMs: 100 })
   await expect(run).rejects.toMatchObject({ code: 'COLLECTIVE_TIMEOUT', message: expect.stringMatching(/^environment: timed out/) })
 })

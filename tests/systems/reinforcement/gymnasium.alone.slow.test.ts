@@ -6,13 +6,12 @@ import { train } from '../../../dist/index.js'
 import { tutti } from '../../cli/run-command.ts'
 import { startCommand } from '../../cli/start-command.ts'
 import { pythonProcesses, skipsGymnasium, useGymnasium } from '../../gymnasium.ts'
-import { slow } from '../../slow.ts'
 
 const folder = useGymnasium()
 const isLinux = process.platform === 'linux'
 const noPythonIsLeft = (): Promise<void> => expect.poll(() => (isLinux ? pythonProcesses(folder) : []), { timeout: 60_000 }).toEqual([])
 
-describe.skipIf(skipsGymnasium)('an environment in Python', slow, () => {
+describe.skipIf(skipsGymnasium)('an environment in Python', () => {
   it('is learned, evaluated and animated', async () => {
     const until = { steps: 50_000, return: 100 }
     const run = await train({ environment: 'gym:CartPole-v1', system: 'rl-ppo', fabric: 'virtual', seed: 1, evaluationEpisodes: 5, until })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, nn, train } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow } from '../../slow.ts'
+import { release, slow } from '../../slow.ts'
 import { messageBytes, summedBytes } from '../traffic.ts'
 import { learnedDistance } from 'tutti/systems'
 
@@ -133,7 +133,7 @@ describe.each([
 ] as const)('%s', (system, workers) => {
   it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))(
     'learns the same on %s as on virtual',
-    slow,
+    release,
     async (fabric) => {
       const [real, simulated] = [await learn(system, workers, {}, { fabric }), await learn(system, workers)]
       expect(distance(real, simulated)).toBe(0)

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, nn, train } from '../../../dist/index.js'
-import { slow, slowExcept, slowUnless } from '../../slow.ts'
 import { messageBytes } from '../traffic.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'q-learning-'))
@@ -37,7 +36,7 @@ describe.each([
 ])('%s', (system, workers) => {
   const options = { gamma: 0.5, trainEvery: 1, batch: 8, learningRate: 0.03, lastEpsilon: 1 }
 
-  it('bootstraps from its target network, which only a copy changes', slowUnless(workers === 1), async () => {
+  it('bootstraps from its target network, which only a copy changes', async () => {
     const values = async (copyEvery: number) =>
       valuesOf(await learn(system, workers, 700, { ...options, copyEvery }, { environment: endless, model: biases }))
     expect(await values(20)).toEqual([expect.closeTo(2, 0.7), expect.closeTo(2, 0.7)])
@@ -45,7 +44,7 @@ describe.each([
     expect(await values(1e6)).toEqual([expect.closeTo(1, 0.7), expect.closeTo(1, 0.7)])
   })
 
-  it('resumes with its counters, and fills the replay buffer again', slow, async () => {
+  it('resumes with its counters, and fills the replay buffer again', async () => {
     const out = join(folder, system)
     const first = await learn(system, workers, 1000, {}, { out })
     const second = await learn(system, workers, 2000, {}, { out, resume: out })
@@ -55,7 +54,7 @@ describe.each([
 })
 
 describe('rl-dqn', () => {
-  it('makes the stated number of updates, sends nothing, and repeats bit for bit', slow, async () => {
+  it('makes the stated number of updates, sends nothing, and repeats bit for bit', async () => {
     const options = { n: 1, trainEvery: 10, updates: 3 }
     const [run, again] = [await learn('rl-dqn', 1, 500, options), await learn('rl-dqn', 1, 500, options)]
     expect([run.summary.steps, updatesOf(run), messageBytes(run)]).toEqual([500, 3 * 41, 0])
@@ -66,7 +65,7 @@ describe('rl-dqn', () => {
     { double: false, n: 1, loss: 'huber', clip: 10 },
     { categorical: true, minReturn: 0, maxReturn: 1, atoms: 11, double: false, n: 1 },
     { categorical: true, minReturn: 0, maxReturn: 1, atoms: 11, duelling: true, priority: 0.6, environments: 4 },
-  ])('solves the cliff walk with %j', slow, async (options) => {
+  ])('solves the cliff walk with %j', async (options) => {
     const run = await learn('rl-dqn', 1, 0, options, { until: { steps: 60_000, return: 0.95 }, evaluateEvery: 1000 })
     expect(run.summary.finalMetric).toBe(1)
   })
@@ -76,7 +75,7 @@ describe('rl-dqn', () => {
     [1, { categorical: true, minReturn: 100 }, /minReturn — expected less than maxReturn 100, got 100/],
     [1, { capacity: 10 }, /start — expected at most the capacity 10, got 100/],
     [1, { capacity: 1e10 }, /rows need too much memory/],
-  ])('rejects %i workers with %j in one line', slowExcept(0), async (workers, options, line) => {
+  ])('rejects %i workers with %j in one line', async (workers, options, line) => {
     await expect(learn('rl-dqn', workers, 500, options)).rejects.toThrow(line)
   })
 })
@@ -87,11 +86,11 @@ describe('rl-gorila', () => {
     [{ capacity: 900 }, { capacity: 900, explorationSteps: 2500 }],
     [{ start: 20_000 }, { capacity: 20_000 }],
     [{ replay: 'global' }, { capacity: 50_000, explorationSteps: 10_000 }],
-  ])('divides only its defaults among four bundles, with %j', slowExcept(0), async (options, expected) => {
+  ])('divides only its defaults among four bundles, with %j', async (options, expected) => {
     expect((await learn('rl-gorila', 5, 16, options)).config.systemOptions).toMatchObject(expected)
   })
 
-  it('learns the same with one shard and with three', slow, async () => {
+  it('learns the same with one shard and with three', async () => {
     // Random numbers depend on the rank, so these options leave nothing to chance.
     const fixed = { firstEpsilon: 0, lastEpsilon: 0, start: 1, capacity: 1, trainEvery: 1 }
     const [whole, sharded] = [await learn('rl-gorila', 2, 50, fixed), await learn('rl-gorila', 4, 50, { ...fixed, servers: 3 })]
@@ -103,13 +102,13 @@ describe('rl-gorila', () => {
     expect(squares.filter((value, i) => Math.abs(value - expected[i]!) > 0.05 * expected[i]! + 1e-9)).toEqual([])
   })
 
-  it('sends the bytes of its formula', slow, async () => {
+  it('sends the bytes of its formula', async () => {
     const run = await learn('rl-gorila', 4, 4000, { start: 1, outlier: 0, servers: 2 }, { evaluateEvery: 4000 })
     const n = 4 * run.learned['slot:0']!.values.length
     expect(messageBytes(run) / ((run.summary.steps / 8) * (2 * n + 32 * 2))).toBeCloseTo(1, 1)
   })
 
-  it('drops stale gradients and outliers', slow, async () => {
+  it('drops stale gradients and outliers', async () => {
     const [all, some] = [
       await learn('rl-gorila', 5, 3000, { outlier: 0 }),
       await learn('rl-gorila', 5, 3000, { maxStaleness: 1, outlier: 0.5 }),
@@ -119,7 +118,7 @@ describe('rl-gorila', () => {
     expect(updatesOf(some)).toBeLessThan(0.8 * updatesOf(all))
   })
 
-  it('solves the cliff walk with AdaGrad and two shards, although a bundle is lost', slow, async () => {
+  it('solves the cliff walk with AdaGrad and two shards, although a bundle is lost', async () => {
     const more = {
       until: { steps: 60_000, return: 0.95 },
       evaluateEvery: 500,
@@ -133,7 +132,7 @@ describe('rl-gorila', () => {
 })
 
 describe('rl-apex', () => {
-  it('learns the mean of a rare reward with the squared loss, and far less with the Huber loss', slow, async () => {
+  it('learns the mean of a rare reward with the squared loss, and far less with the Huber loss', async () => {
     const environment = join(folder, 'rare.mjs')
     writeFileSync(
       environment,
@@ -153,13 +152,13 @@ describe('rl-apex', () => {
     expect(await value({})).toBeLessThan(0.5)
   })
 
-  it('sends the bytes of its formula', slow, async () => {
+  it('sends the bytes of its formula', async () => {
     const run = await learn('rl-apex', 2, 2000, { environments: 1, n: 1 })
     const n = 4 * run.learned['slot:0']!.values.length
     expect(messageBytes(run) / ((run.summary.steps / 50) * (4 * 50 * (2 * 3 + 4) + n + 16))).toBeCloseTo(1, 1)
   })
 
-  it('lets the learner run at its own speed without the rate limiter', slow, async () => {
+  it('lets the learner run at its own speed without the rate limiter', async () => {
     const updates = async (samplesPerInsert: number) =>
       updatesOf(await learn('rl-apex', 2, 600, { samplesPerInsert, stepMs: 4, duelling: true }))
     expect(await updates(0)).toBeGreaterThan(3 * (await updates(8)))

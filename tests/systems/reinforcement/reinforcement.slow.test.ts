@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, loadModel, nn, train } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release, releaseExcept } from '../../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'agents-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -23,7 +23,7 @@ describe.each([
   ['rl-apex', ['virtual', 'threads', 'mpi']],
   ['rl-a3c', ['virtual', 'threads']],
 ] as const)('%s', (system, fabrics) => {
-  it.each(fabrics.filter((fabric) => fabric !== 'mpi' || hasMpi()))('learns to act on %s', slowExcept(0), async (fabric) => {
+  it.each(fabrics.filter((fabric) => fabric !== 'mpi' || hasMpi()))('learns to act on %s', releaseExcept(0), async (fabric) => {
     const run = await learn({ system, fabric, environment: 'cart-pole', evaluateEvery: 2000, until: { steps: 200_000, return: 150 } })
     expect(returnOf(run)).toBeGreaterThanOrEqual(150)
     await using policy = run.policy
@@ -31,7 +31,7 @@ describe.each([
     expect(await Promise.all([policy.act([0, 0, 0.1, 0.5]), policy.act([0, 0, -0.1, -0.5])])).toEqual([1, 0])
   })
 
-  it('resumes where it was stopped', slow, async () => {
+  it('resumes where it was stopped', async () => {
     const spec = { system, out: join(folder, system), until: { steps: 1e9 } }
     const stop = new AbortController()
     const onEvent = ({ type }: { type: string }): void => void (type === 'evaluation' && stop.abort())
@@ -44,7 +44,7 @@ describe.each([
     expect(loadModel(spec.out).model.parameters.length).toBe(second.policy.model.model.parameters.length)
   })
 
-  it('stays finished after reaching its target, until the target is raised', slow, async () => {
+  it('stays finished after reaching its target, until the target is raised', async () => {
     const out = join(folder, `${system}-ended`)
     const spec = { system, environment: 'cart-pole', evaluateEvery: 500, out } as const
     const ended = await learn({ ...spec, until: { return: 30 } })
@@ -57,14 +57,14 @@ describe.each([
   })
 })
 
-it('rl-impala solves the cliff walk with very stale actors, but only with its correction', slow, async () => {
+it('rl-impala solves the cliff walk with very stale actors, but only with its correction', release, async () => {
   const systemOptions = { ahead: 1000, unroll: 8, batch: 4, learningRate: 2e-3 }
   const spec = { system: 'rl-impala', workers: 9, until: { steps: 8000 } }
   expect(returnOf(await learn({ ...spec, systemOptions }))).toBeGreaterThan(0.9)
   expect(returnOf(await learn({ ...spec, systemOptions: { ...systemOptions, correction: 'none' } }))).toBeLessThan(0.5)
 })
 
-it('rl-a3c: four workers reach the target faster than one', slow, async () => {
+it('rl-a3c: four workers reach the target faster than one', async () => {
   const spec = { system: 'rl-a3c', environment: 'cart-pole', evaluateEvery: 4000, until: { steps: 200_000, return: 300 } }
   const [alone, four] = [await learn({ ...spec, workers: 1 }), await learn({ ...spec, workers: 4 })]
   expect(four.summary.trainSeconds).toBeLessThan(0.6 * alone.summary.trainSeconds)

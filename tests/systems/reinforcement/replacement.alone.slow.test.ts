@@ -8,7 +8,7 @@ import { type FitSpec, fit as learn, readRun, type RunEvent, train } from '../..
 import { tutti } from '../../cli/run-command.ts'
 import { startCommand } from '../../cli/start-command.ts'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow, slowExcept } from '../../slow.ts'
+import { release, releaseExcept, slowSample } from '../../slow.ts'
 import { resultOf } from '../../engine/message-systems.ts'
 import { type Counted, numbered } from './numbered-unrolls.ts'
 
@@ -38,13 +38,14 @@ async function expectReplaced(spec: Spec, cause: string, failures = 1): Promise<
   }
 }
 
-describe.each(['virtual', 'threads'] as const)('on %s', slowExcept(0), (fabric) => {
-  it.each([5, 6])('an actor that is killed at its operation %i loses at most one unroll', (operations) =>
+describe.each(['virtual', 'threads'] as const)('on %s', (fabric) => {
+  it.each([5, 6])('an actor that is killed at its operation %i loses at most one unroll', slowSample(0), (operations) =>
     expectReplaced({ fabric, faults: [fault('crash', operations)] }, fabric === 'virtual' ? 'injected crash' : 'thread ended early'),
   )
 
-  it('an actor that throws in the middle of a message is replaced twice, and its unanswered unrolls arrive', () =>
-    expectReplaced({ fabric, systemOptions: { way: 'half-throw', lives: 3, ahead: 3 } }, 'the simulator broke', 2))
+  it('an actor that throws in the middle of a message is replaced twice, and its unanswered unrolls arrive', slowSample(0), () =>
+    expectReplaced({ fabric, systemOptions: { way: 'half-throw', lives: 3, ahead: 3 } }, 'the simulator broke', 2),
+  )
 
   it('an actor that is killed before it has met the others is replaced', async () => {
     const { summary } = await count({ fabric, faults: [fault('crash', 0)] })
@@ -60,25 +61,26 @@ describe.each(['virtual', 'threads'] as const)('on %s', slowExcept(0), (fabric) 
   it.each([
     [3, 'rank 2 failed 3 times within a minute: the simulator broke'],
     [0, 'rank 2 failed again at once after it was replaced: the simulator broke'],
-  ])('an actor that always fails in its unroll %i ends the run', slowExcept(0), async (failAt, message) => {
+  ])('an actor that always fails in its unroll %i ends the run', releaseExcept(0), async (failAt, message) => {
     await expect(count({ fabric, systemOptions: { way: 'throw', lives: 4, failAt } })).rejects.toMatchObject({ message })
   })
 })
 
-it('an actor that hangs is replaced', slow, () => expectReplaced({ faults: [fault('hang', 6)], timeoutMs: 1 }, 'no response within 1 ms'))
+it('an actor that hangs is replaced', () => expectReplaced({ faults: [fault('hang', 6)], timeoutMs: 1 }, 'no response within 1 ms'))
 
-it.each(['half-exit', 'terminated'])('a thread that ends is replaced: %s', slow, (way) =>
+it.each(['half-exit', 'terminated'])('a thread that ends is replaced: %s', slowSample(0), (way) =>
   expectReplaced({ fabric: 'threads', workers: 2, systemOptions: { way } }, 'thread ended early'),
 )
 
-describe.skipIf(!hasMpi())('with MPI', slow, () => {
-  it('a thread is replaced in its process', () =>
-    expectReplaced({ fabric: 'hybrid', threadsPerProcess: 3, systemOptions: { way: 'half-exit' } }, 'thread ended early'))
+describe.skipIf(!hasMpi())('with MPI', () => {
+  it('a thread is replaced in its process', release, () =>
+    expectReplaced({ fabric: 'hybrid', threadsPerProcess: 3, systemOptions: { way: 'half-exit' } }, 'thread ended early'),
+  )
 
   it.each([
     [{ fabric: 'mpi', workers: 2 }, 'half-throw'],
     [{ fabric: 'hybrid', workers: 4, threadsPerProcess: 2 }, 'half-exit'],
-  ] as const)('an actor in another process is replaced: %j', async (spread, way) => {
+  ] as const)('an actor in another process is replaced: %j', slowSample(0), async (spread, way) => {
     const run = await count({ ...spread, systemOptions: { way } })
     const numbers = expect.toBeOneOf([
       [0, 1, 2],
@@ -100,7 +102,7 @@ describe.skipIf(!hasMpi())('with MPI', slow, () => {
   })
 })
 
-describe('a killed learner', slow, () => {
+describe('a killed learner', () => {
   it('resumes from its last checkpoint, and the record keeps the replaced actors', async () => {
     const out = join(folder, 'learner')
     const spec = { environment: 'cliff-walk', system: 'rl-impala', fabric: 'virtual', workers: 3, until: { steps: 8000 }, out } as const

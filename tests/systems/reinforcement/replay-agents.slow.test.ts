@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, nn, train } from '../../../dist/index.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { messageBytes } from '../traffic.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
@@ -16,14 +15,14 @@ const numberOf = ({ learned }: AgentRun, name: string): number => learned[name]?
 describe('rl-sac', () => {
   const small = { start: 100, batch: 16, units: 8 }
 
-  it('swings the pendulum up, and lowers its temperature', slow, async () => {
+  it('swings the pendulum up, and lowers its temperature', async () => {
     const run = await learn({ system: 'rl-sac', until: { steps: 30_000, return: -400 } })
     expect(run.summary.finalMetric).toBeGreaterThanOrEqual(-400)
     expect(numberOf(run, 'critic:logTemperature')).toBeLessThan(-0.5)
     expect(messageBytes(run)).toBe(0)
   })
 
-  it('repeats a run from its seed, and resumes with its critics and their targets', slow, async () => {
+  it('repeats a run from its seed, and resumes with its critics and their targets', async () => {
     const spec = { system: 'rl-sac', systemOptions: { ...small, policyEvery: 2 } }
     const out = join(folder, 'sac')
     const first = await learn({ ...spec, until: { steps: 199 }, out })
@@ -59,14 +58,14 @@ describe('rl-acme', () => {
     [3, 0],
     [3, 5],
     [1, 0],
-  ])('keeps the samples per insert with %i workers and steps of %i ms', slowExcept(0), async (workers, stepMs) => {
+  ])('keeps the samples per insert with %i workers and steps of %i ms', async (workers, stepMs) => {
     const systemOptions = { ...settings, stepMs }
     const run = await learn({ system: 'rl-acme', environment: 'cart-pole', workers, systemOptions, until: { steps: 2200 } })
     const ratio = (numberOf(run, 'updates:') * settings.batch) / (run.summary.steps - settings.start)
     expect(Math.abs(ratio / settings.samplesPerInsert - 1)).toBeLessThan(0.05)
   })
 
-  it('replaces an actor that crashes', slow, async () => {
+  it('replaces an actor that crashes', async () => {
     const faults = [{ rank: 1, kind: 'crash', afterOperations: 60 }] as const
     const run = await learn({
       system: 'rl-acme',
@@ -79,7 +78,7 @@ describe('rl-acme', () => {
     expect(run.summary).toMatchObject({ status: 'done', replaced: [{ rank: 1 }] })
   })
 
-  it('sends the bytes of its formula', slow, async () => {
+  it('sends the bytes of its formula', async () => {
     const model = nn.model('linear', { state: [4] }, ({ state }) => nn.dense(state, 2))
     const run = await learn({
       system: 'rl-acme',
@@ -99,7 +98,7 @@ describe('rl-acme', () => {
   it.each([
     ['cart-pole', 150],
     ['pendulum', -400],
-  ])('learns %s with two actors, and resumes', slow, async (environment, target) => {
+  ])('learns %s with two actors, and resumes', async (environment, target) => {
     const spec = { system: 'rl-acme', environment, workers: 3, evaluateEvery: 1000, out: join(folder, environment) }
     const first = await learn({ ...spec, until: { steps: 60_000, return: target } })
     expect(first.summary.finalMetric).toBeGreaterThanOrEqual(target)

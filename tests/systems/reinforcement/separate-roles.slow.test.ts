@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, train } from '../../../dist/index.js'
-import { slow, slowExcept } from '../../slow.ts'
+import { slowSample } from '../../slow.ts'
 import { learnedDistance } from '../../../src/systems/claim.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'separate-roles-'))
@@ -47,7 +47,7 @@ describe('rl-gorila with a global replay buffer', () => {
     { batch: 1, trainEvery: 1, start: 1, capacity: 1 },
     { trainEvery: 1, n: 20 },
     { batch: 1, trainEvery: 50, environments: 64 },
-  ])('does not deadlock with %j', slow, async (options) => {
+  ])('does not deadlock with %j', async (options) => {
     expect(updatesOf(await learn('rl-gorila', 4, 400, { ...global, ...options }))).toBeGreaterThan(0)
   })
 })
@@ -77,7 +77,7 @@ describe.each([2, 3])('roles that share %i workers', (workers) => {
   it.each([
     ['rl-gorila', { replay: 'global', start: 100, explorationSteps: 1000 }],
     ['rl-impala', { learners: 2 }],
-  ])('%s resumes a run of four, loses a worker, and learns', slow, async (system, options) => {
+  ])('%s resumes a run of four, loses a worker, and learns', async (system, options) => {
     const out = join(folder, `${system}-${workers}`)
     await learn(system, 4, 300, options, { out })
     const faults = [{ rank: workers - 1, kind: 'crash', afterOperations: 8 }] as const
@@ -98,7 +98,7 @@ describe('rl-seed with servers', () => {
   // An unroll takes 320 ms, and the updates for both actors take 211 ms.
   const costs = { stepMs: 10, learnerRowMs: 0.1 }
 
-  it.each([4, 1500])('serves the actors during updates, with states of %i numbers', slowExcept(0), async (width) => {
+  it.each([4, 1500])('serves the actors during updates, with states of %i numbers', async (width) => {
     const more = { environment: environmentOf(width), model: { hidden: [2] } }
     const [alternating, overlapping] = [
       await learn('rl-seed', 3, 5000, costs, more),
@@ -107,7 +107,7 @@ describe('rl-seed with servers', () => {
     expect(rateOf(overlapping) / rateOf(alternating)).toBeGreaterThan(1.3)
   })
 
-  it('limits the policy lag if the learner is slow, and reports the training episodes', slow, async () => {
+  it('limits the policy lag if the learner is slow, and reports the training episodes', async () => {
     const reports: { policyLag?: number; trainingReturn?: number }[] = []
     const spec = { environment: 'cart-pole', system: 'rl-seed', fabric: 'virtual', workers: 4, until: { steps: 10_000 } } as const
     await train(
@@ -124,10 +124,10 @@ describe.each([
   ['rl-impala', 'cliff-walk', { learners: 3 }, 1],
   ['rl-seed', 'cliff-walk', { servers: 2, batch: 3 }, 1],
   ['rl-seed', 'memory-chain', { servers: 2, learner: 'r2d2' }, 2],
-])('%s on %s with %j', slow, (system, environment, options, irreplaceable) => {
+])('%s on %s with %j', (system, environment, options, irreplaceable) => {
   const crash = (rank: number) => ({ rank, kind: 'crash', afterOperations: 8 }) as const
 
-  it('learns although two workers are replaced', async () => {
+  it('learns although two workers are replaced', slowSample(0), async () => {
     const more = {
       environment,
       faults: [crash(4), crash(6)],
@@ -140,7 +140,7 @@ describe.each([
     expect(summary.replaced).toHaveLength(2)
   })
 
-  it('restarts after the loss of another role, and resumes with fewer actors', async () => {
+  it('restarts after the loss of another role, and resumes with fewer actors', slowSample(0), async () => {
     const out = join(folder, `${system}-${environment}`)
     const first = await learn(system, 7, 2000, options, { environment, out, faults: [crash(irreplaceable)], restarts: 1 })
     const resumed = await learn(system, 6, 5000, options, { environment, out, resume: out })

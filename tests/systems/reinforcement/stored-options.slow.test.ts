@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { nn, train } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'stored-options-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -20,7 +19,7 @@ it.each([
   ['rl-a3c', 5, { systemOptions: { environments: 16, learningRate: 3e-3 } }],
   ['rl-impala', 2, actorCritic],
   ['rl-apex', 2, apex],
-])('%s on %i workers resumes with the model and the defaults that wrote the checkpoint', slow, async (system, workers, former) => {
+])('%s on %i workers resumes with the model and the defaults that wrote the checkpoint', async (system, workers, former) => {
   const out = join(folder, `${system}-${workers}`)
   const run = { environment: 'minatar/breakout', system, fabric: 'virtual', workers, evaluationEpisodes: 1, out } as const
   const first = await train({ ...run, ...former, until: { steps: 100 } })

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type AgentSpec, nn, train } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 import { bytesIn, summedBytes } from '../traffic.ts'
 
 const folder = (): string => mkdtempSync(join(tmpdir(), 'tutti-teams-'))
@@ -60,7 +60,7 @@ describe('rl-q', () => {
     expect(Array.from(shared.learned['table:counts']?.values ?? []).reduce((a, b) => a + b)).toBeGreaterThanOrEqual(8000)
   })
 
-  it('resumes with its values and counts', slow, async () => {
+  it('resumes with its values and counts', async () => {
     const out = folder()
     await learn('rl-q', 'frozen-lake', 3000, {}, { out })
     const { learned } = await learn('rl-q', 'frozen-lake', 5000, {}, { out, resume: out, evaluateEvery: 3000 })
@@ -97,7 +97,7 @@ describe('tables for games', () => {
     expect([await actions(-7), await actions(-6)].map(String)).toEqual(['0,1,2', '0,0,0'])
   })
 
-  it('learns perfect nim against itself', slow, async () => {
+  it('learns perfect nim against itself', async () => {
     await using policy = (await learn('rl-iql', 'games/nim', 200_000)).policy
     for (const stones of [1, 2, 3, 5, 6, 7, 9, 10, 11, 13, 14, 15])
       for (const player of [0, 1]) {
@@ -113,7 +113,7 @@ describe('tables for games', () => {
     expect(bytesIn(run, 'gather')).toBe(2 * 2 * (4 + 2 * 4 * (3 + 2 * 3)))
   })
 
-  it('resumes with the table, and repeats a run of several workers on threads', slow, async () => {
+  it('resumes with the table, and repeats a run of several workers on threads', release, async () => {
     const out = folder()
     const first = await learn('rl-vdn', 'games/swap', 300_000, {}, { out, workers: 3 })
     expect(first.summary.finalMetric).toBeGreaterThan(-15)
@@ -123,7 +123,7 @@ describe('tables for games', () => {
 })
 
 describe('rl-mappo', () => {
-  it.each([{}, { critic: 'independent', sharing: false }])('gives each player its own action with %o', slow, async (options) => {
+  it.each([{}, { critic: 'independent', sharing: false }])('gives each player its own action with %o', async (options) => {
     const run = await learn('rl-mappo', ownGame('1'), 3000, options, { workers: 2 })
     await using policy = run.policy
     expect(run.summary.finalMetric).toBe(3)
@@ -146,7 +146,7 @@ describe('rl-mappo', () => {
   })
 })
 
-it('explains what does not fit in one line', slow, async () => {
+it('explains what does not fit in one line', async () => {
   const model = nn.dqn({ state: [3], actions: 3 })
   const failures: [() => Promise<unknown>, string][] = [
     [() => learn('rl-ppo', 'games/swap', 10), 'games/swap has several players'],

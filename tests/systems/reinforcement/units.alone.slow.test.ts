@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { rng } from '../../../dist/base/rng.js'
 import { type AgentSpec, loadPolicy, nn, train } from '../../../dist/index.js'
 import { tutti } from '../../cli/run-command.ts'
-import { slow } from '../../slow.ts'
+import { slowSample } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
 const folder = tempFolder('units')
@@ -56,7 +56,7 @@ const cases = [
 
 it.each(cases.map((each, seed) => [...each, seed] as const))(
   '%s learns in random units',
-  slow,
+  slowSample(0),
   async (system, isContinuous, steps, seed) => {
     const [random, warned] = [rng(seed), warnings()]
     const unit = (): Unit => {
@@ -76,7 +76,7 @@ it.each(cases.map((each, seed) => [...each, seed] as const))(
   },
 )
 
-it('saves a policy that works in the units of its environment, also after a resume', slow, async () => {
+it('saves a policy that works in the units of its environment, also after a resume', async () => {
   const out = join(folder, 'thermostat')
   const spec = { environment: dial('thermostat', { seen: [290, 10], earned: [0, 1e4], action: [15, 15] }), out }
   await learn({ ...spec, until: { steps: 2500 } })
@@ -94,7 +94,7 @@ it('saves a policy that works in the units of its environment, also after a resu
   }
 })
 
-it('leaves numbers near 1 as they are', slow, async () => {
+it('leaves numbers near 1 as they are', async () => {
   const units = { seen: [0, 1], earned: [0, 1], action: [-1, 2] } as const
   const measured = await learn({ environment: dial('tidy', units) })
   const plain = await learn({ environment: dial('plain', { ...units, more: 'rescale: false,' }) })
@@ -108,7 +108,7 @@ it.each([
   ['model', { seen: [290, 10], earned: [0, 1] }, { model: ownModel }, /observations are not scaled, because the run has your own model/],
   ['option', { seen: [0, 1], earned: [0, 1e4] }, { system: 'rl-dqn', systemOptions: { maxReturn: 5e4 } }, /rewards are not .* maxReturn/],
   ['float32', { seen: [1e9, 10], earned: [0, 1] }, {}, /value 0 of its observations is so large that float32/],
-] as const)('warns if it cannot scale: %s', slow, async (name, units, spec, warning) => {
+] as const)('warns if it cannot scale: %s', async (name, units, spec, warning) => {
   const warned = warnings()
   await learn({ environment: dial(name, units), ...spec })
   expect(warned).toEqual([expect.stringMatching(warning)])

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { crossValScore, data, fit as learn, Ridge, searchHistory } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
-import { slow } from '../../slow.ts'
+import { slowSample } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 
 const rows = await data.load('linear', { rows: 90, testRows: 0, dims: 4 })
@@ -26,7 +26,7 @@ it('automl-cv scores each point of the grid as cross-validation does', async () 
   expect([...run.state['best']!.values]).toEqual([0, run.summary.finalMetric])
 })
 
-describe('the defining step', slow, () => {
+describe('the defining step', () => {
   it('automl-random draws a new value for each candidate, from the seed alone', async () => {
     const spec = { system: 'automl-random', systemOptions: { candidates: 8 } }
     const { alphas } = await search(spec)
@@ -60,7 +60,7 @@ describe.each([
   ['automl-sha', { candidates: 18 }, 26],
   ['automl-tpe', { candidates: 30 }, 30],
   ['automl-gp', { candidates: 30 }, 30],
-] as const)('%s', { ...slow, timeout: 120_000 }, (system, systemOptions, count) => {
+] as const)('%s', { timeout: 120_000 }, (system, systemOptions, count) => {
   const spec = { system, systemOptions }
   const out = tempFolder('search')
   const isAdaptive = system === 'automl-tpe' || system === 'automl-gp'
@@ -69,7 +69,7 @@ describe.each([
   let finished: ReturnType<typeof search> | undefined
   const alone = (): ReturnType<typeof search> => (finished ??= search(spec))
 
-  it.each(fabrics)('finishes every trial on %s, even if a worker is lost', async (fabric) => {
+  it.each(fabrics)('finishes every trial on %s, even if a worker is lost', slowSample(0), async (fabric) => {
     // With MPI, a lost process ends the run.
     const faults = fabric === 'virtual' || fabric === 'threads' ? ([{ rank: 1, kind: 'crash', afterOperations: 4 }] as const) : []
     const { run, history } = await search({ ...spec, fabric, workers: faults.length > 0 ? 4 : 2, faults })
@@ -80,7 +80,7 @@ describe.each([
     else expect(run.state['scores']).toEqual(one.run.state['scores'])
   })
 
-  it('keeps the finished trials of an interrupted run, and continues with the same decisions', async () => {
+  it('keeps the finished trials of an interrupted run, and continues with the same decisions', slowSample(0), async () => {
     const stop = new AbortController()
     const half = await search({ ...spec, out }, { signal: stop.signal, onEvent: ({ type }) => void (type === 'step' && stop.abort()) })
     expect(half.run.summary.status).toBe('interrupted')
@@ -97,6 +97,6 @@ it.each([
   [{ system: 'automl-tpe', input: { ...input, space: [{}, {}] } }, 'a model-based search needs one space'],
   [{ system: 'automl-sha', systemOptions: { maxResources: 91 } }, 'expected at most the 90 rows'],
   [{ system: 'automl-sha', input: { ...input, resource: 'maxIter' } }, 'maxResources is missing'],
-])('rejects a search that cannot run, case %#', slow, async (spec, message) => {
+])('rejects a search that cannot run, case %#', async (spec, message) => {
   await expect(search({ ...spec, workers: 2 })).rejects.toThrow(message)
 })

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { data, type Dataset, fit as fitSystem, readRun } from '../../../dist/index.js'
 import { awkwardTable, streamTable } from '../../estimators/stream-tables.ts'
-import { slow } from '../../slow.ts'
 import { bytesIn } from '../traffic.ts'
 
 type Run = Awaited<ReturnType<typeof fitSystem>>
@@ -151,7 +150,7 @@ it.each([
   ['st-vht', { ...eager, delay: 400, buffer: 300 }],
   ['st-hht', { ...eager, exchangeRows: 333 }],
   ['ad-hst', { height: 6, windowSize: 333 }],
-])('%s resumes after a lost worker, with its unfinished work', slow, async (system, options) => {
+])('%s resumes after a lost worker, with its unfinished work', async (system, options) => {
   const out = mkdtempSync(join(folder, system))
   const whole = await run(system, 2, awkward, options)
   const faults = [{ rank: 1, kind: 'crash', afterOperations: system === 'ad-hst' ? 14 : 40 }]

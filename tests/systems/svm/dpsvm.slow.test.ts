@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, fit as run, type FitRun, type FitSpec } from '../../../dist/index.js'
 import { deciderOf, machineFrom } from '../../../dist/systems/svm/parts/kernel-machine.js'
-import { slow, slowExcept } from '../../slow.ts'
 
 const rings = await data.load('ringnorm', { rows: 300, testRows: 500 })
 
@@ -16,7 +15,7 @@ const objectives = ({ state }: FitRun): number[] => Array.from(state['objective'
 describe('svm-dpsvm', () => {
   const central = learn({})
 
-  it.each(['ring', 'scale-free', 'full'])('every worker of a %s graph reaches the optimum of all rows', slowExcept(2), async (topology) => {
+  it.each(['ring', 'scale-free', 'full'])('every worker of a %s graph reaches the optimum of all rows', async (topology) => {
     const [optimum] = objectives(await central)
     const sites = objectives(await learn({ workers: 6, systemOptions: { topology } }))
     expect(sites).toHaveLength(6)
@@ -55,7 +54,7 @@ describe('svm-dpsvm', () => {
     await expect(learn({ data: many })).rejects.toThrow(/svm: .* expected at most 50000, got 50001/)
   })
 
-  it('resumes with the same bits after a stop or a lost worker', slow, async () => {
+  it('resumes with the same bits after a stop or a lost worker', async () => {
     const whole = await learn({ workers: 4 })
     for (const cut of [
       { maxSteps: 2 },

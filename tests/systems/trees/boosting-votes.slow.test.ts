@@ -14,7 +14,6 @@ import {
   OnnxModel,
 } from '../../../dist/index.js'
 import { type Committee, committeeFrom, committeeShares } from '../../../dist/systems/trees/parts/committee.js'
-import { slow } from '../../slow.ts'
 import { bytesExcept, bytesIn } from '../traffic.ts'
 
 const waves = await data.load('waveform-21', { rows: 300, testRows: 300 })
@@ -203,7 +202,7 @@ describe('boost-mr-grid', () => {
     expect(bytesOf(two)).toBeLessThan(2000)
   })
 
-  it('learns the same if a worker is lost', slow, async () => {
+  it('learns the same if a worker is lost', async () => {
     const faults = [{ rank: 2, kind: 'crash', afterOperations: 8 }] as const
     const [whole, hurt] = [await learn('boost-mr-grid', waves), await learn('boost-mr-grid', waves, { faults })]
     expect(hurt.state).toEqual(whole.state)
@@ -219,7 +218,7 @@ const systems = [
   ['boost-mr-grid', gaussians],
 ] as const
 
-describe.each(systems)('%s', slow, (system, rows) => {
+describe.each(systems)('%s', (system, rows) => {
   const how = { system, workers: 3, fabric: 'virtual' } as const
 
   it('resumes with the same bits', async () => {

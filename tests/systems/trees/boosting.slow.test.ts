@@ -6,7 +6,6 @@ import { describe, expect, it } from 'vitest'
 import { boostedTreesFrom, scoresOf } from '../../../dist/systems/trees/parts/boosted-trees.js'
 import { committeeFrom, committeeShares } from '../../../dist/systems/trees/parts/committee.js'
 import { data, type Dataset, fit as fitted, type FitRun, type FitSpec } from '../../../dist/index.js'
-import { slow, slowExcept } from '../../slow.ts'
 import { bytesExcept } from '../traffic.ts'
 
 const waveforms = await data.load('waveform-21', { rows: 600, testRows: 1000 })
@@ -44,7 +43,7 @@ describe('gbt-hist', () => {
     ['two classes', rings],
     ['three classes', waveforms],
     ['values', friedman],
-  ])('grows the same trees of %s on 1, 2 and 3 workers, bit for bit', slow, async (_, rows) => {
+  ])('grows the same trees of %s on 1, 2 and 3 workers, bit for bit', async (_, rows) => {
     const [alone, ...spread] = await Promise.all([1, 2, 3].map((workers) => learn({ system: 'gbt-hist', data: rows, workers })))
     for (const run of spread) expect(run.state).toEqual(alone!.state)
   })
@@ -81,7 +80,7 @@ describe('gbt-hist', () => {
     expect(scoresOf(boostedTreesFrom(only.state), Float32Array.of(1, 2, 3), 3)[0]).toBeLessThan(-10)
   })
 
-  it('stops when the loss of the held-out rows stops falling', slow, async () => {
+  it('stops when the loss of the held-out rows stops falling', async () => {
     const noise = table(
       (row, column) => (row * (column + 3)) % 17,
       Float32Array.from({ length: 300 }, (_, row) => (row * 37) % 101),
@@ -117,7 +116,7 @@ describe('boost-lo-dist', () => {
   })
 })
 
-it.each(['gbt-hist', 'boost-lo-dist'])('%s resumes with the same bits', slowExcept(1), async (system) => {
+it.each(['gbt-hist', 'boost-lo-dist'])('%s resumes with the same bits', async (system) => {
   const spec = { system, data: waveforms, workers: 2, maxSteps: 8 }
   const out = mkdtempSync(join(tmpdir(), 'tutti-boosting-'))
   await learn({ ...spec, out, maxSteps: 3 })

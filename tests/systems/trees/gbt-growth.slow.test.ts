@@ -4,7 +4,6 @@ import { u } from '../../../dist/base/rng.js'
 import { upTo } from '../../../src/base/up-to.ts'
 import { data, type Dataset, fit as fitted, type FitRun } from '../../../dist/index.js'
 import { boostedTreesFrom, scoresOf } from '../../../dist/systems/trees/parts/boosted-trees.js'
-import { slow } from '../../slow.ts'
 
 const learn = (rows: Dataset, workers: number, systemOptions = {}, maxSteps = 3): Promise<FitRun> =>
   fitted({ system: 'gbt-hist', data: rows, fabric: 'virtual', workers, maxSteps, systemOptions })
@@ -77,7 +76,7 @@ it.each([
   { rows: 901, width: 8, classes: 26, workers: 3 },
   { rows: 901, width: 8, classes: 3, workers: 5 },
   { rows: 30_001, width: 40, classes: 3, workers: 2 },
-])('grows the trees of one worker on sorted rows: %j', slow, async ({ rows, width, classes, workers }) => {
+])('grows the trees of one worker on sorted rows: %j', async ({ rows, width, classes, workers }) => {
   const target = Int32Array.from(upTo(rows), (row) => Math.floor((classes * row) / rows))
   const table = datasetOf(tableOf(rows, width, 7), target)
   expect((await learn(table, workers, { copies: classes > 2 || workers === 2 })).state).toEqual((await learn(table, 1)).state)
@@ -91,7 +90,7 @@ it.each([
   { rows: 901, width: 8, classes: 5, workers: 3, options: { splits: 'rows', drawn: 0.5 } },
   { rows: 9001, width: 5, classes: 2, workers: 2, options: { leaves: 12, features: 0.5 } },
   { rows: 9001, width: 5, classes: 2, workers: 3, options: { leaves: 12 } },
-])('grows the trees of one worker on threads that read in place: %j', slow, async ({ rows, width, classes, workers, options }) => {
+])('grows the trees of one worker on threads that read in place: %j', async ({ rows, width, classes, workers, options }) => {
   const target = Int32Array.from(upTo(rows), (row) => Math.floor(classes * u(3, 1, row, 0)))
   const table = datasetOf(tableOf(rows, width, 7), target)
   const run = await fitted({ system: 'gbt-hist', data: table, fabric: 'threads', workers, maxSteps: 3, systemOptions: options })
@@ -113,12 +112,12 @@ async function messagesOfRound(rows: Dataset, workers: number): Promise<number> 
   return ((await sent(2)) - (await sent(1))) / workers
 }
 
-it('divides the classes of a wide table among 32 workers too', slow, async () => {
+it('divides the classes of a wide table among 32 workers too', async () => {
   const target = Int32Array.from(upTo(640), (row) => Math.floor(4 * u(3, 1, row, 0)))
   expect(await messagesOfRound(datasetOf(tableOf(640, 70, 7), target), 32)).toBeLessThanOrEqual(8 * 31)
 })
 
-it('lets the first of equal columns win in AdaBoost, whichever thread takes it', slow, async () => {
+it('lets the first of equal columns win in AdaBoost, whichever thread takes it', async () => {
   const x = upTo(3000).map((row) => upTo(12).map((f) => u(4, 1, row, Math.floor(f / 4))))
   const target = Int32Array.from(x, (values) => Math.floor(values[0]! + values[4]! + values[8]!))
   const spec = { system: 'boost-adaboost', data: datasetOf(x, target), fabric: 'threads', maxSteps: 40 } as const

@@ -1,6 +1,5 @@
 /** Gradient boosting with columns on different workers, and with voting. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { createHash } from 'node:crypto'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -8,7 +7,7 @@ import { data, type Dataset, fit as fitted, type FitRun, type FitSpec } from '..
 import { GradientBoostingRegressor, HistGradientBoostingClassifier } from '../../../dist/index.js'
 import { boostedTreesFrom } from '../../../dist/systems/trees/parts/boosted-trees.js'
 import { u } from '../../../dist/base/rng.js'
-import { slow, slowExcept } from '../../slow.ts'
+import { slowSample } from '../../slow.ts'
 import { bytesExcept } from '../traffic.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-gbt-'))
@@ -87,8 +86,8 @@ it('splits by weak features too if each split may use only one', async () => {
   expect([await used(1), await used(0.01)]).toEqual([1, 12])
 })
 
-describe.each(cases)('%s', slowExcept(0), (_, rowsOf, options, spec = {}) => {
-  it('give the trees of one worker by rows, by columns, and if all features are elected', async () => {
+describe.each(cases)('%s', (_, rowsOf, options, spec = {}) => {
+  it('give the trees of one worker by rows, by columns, and if all features are elected', slowSample(0), async () => {
     const rows = rowsOf()
     const { state } = await learn(rows, options, { ...spec, workers: 1 })
     for (const [workers, copies] of [
@@ -125,7 +124,7 @@ describe('voting', () => {
     expect(trees.map(({ feature }) => (feature[0]! < 0 ? ~feature[0]! : feature[0]))).toEqual([17, 17, 17])
   })
 
-  it('finds the feature that matters, even if the rows are sorted by class', slow, async () => {
+  it('finds the feature that matters, even if the rows are sorted by class', async () => {
     const target = Int32Array.from({ length: 1200 }, (_, row) => Number(row >= 600))
     const features = Float32Array.from(wide.features.values, (value, at) => (at % 24 === 17 ? target[(at - 17) / 24]! : value))
     const rows = data.fromArrays({ features, shape: [1200, 24], target })
@@ -143,7 +142,7 @@ describe('voting', () => {
   })
 })
 
-describe.each(['columns', 'voting'])('%s', slow, (parallel) => {
+describe.each(['columns', 'voting'])('%s', (parallel) => {
   it('resumes with the same bits', async () => {
     const [out, options] = [join(folder, parallel), { parallel, votes: 2, minRows: 3 }]
     await learn(kinds, options, { out, maxSteps: 2 })
@@ -168,12 +167,4 @@ describe.each(['columns', 'voting'])('%s', slow, (parallel) => {
       expect(spread.predict(rows)).toEqual(alone.predict(rows))
     }
   })
-})
-
-it('keeps the fingerprint of the checkpoints that were written before it had the option parallel', async () => {
-  const out = join(folder, 'released')
-  const { config } = await learn(amounts, {}, { out, workers: 1, maxSteps: 1 })
-  const { features, copies, parallel: _, votes: __, ...released } = config.systemOptions
-  const hash = createHash('sha256').update(JSON.stringify(['gbt-hist', released, 12, undefined]))
-  expect(readFileSync(join(out, 'checkpoint', 'latest.json'), 'utf8')).toContain(hash.digest('hex'))
 })

@@ -1,7 +1,7 @@
 /** The traffic of boosting on many workers, and its trees if the workers have few rows or no column. */
 import { expect, it } from 'vitest'
 import { data, type Dataset, fit as fitted, type FitRun, type FitSpec } from '../../../dist/index.js'
-import { slow } from '../../slow.ts'
+import { release } from '../../slow.ts'
 
 const network = { latencyMs: 0.2, bandwidthBytesPerS: 125e6 }
 const friedman = (rows: number, dims = 50): Promise<Dataset> => data.load('friedman', { rows, testRows: 0, dims })
@@ -30,7 +30,7 @@ it('copies a small table instead of sending its histograms', async () => {
   expect(busiest(await learn(await friedman(1000), 8, {}, { maxSteps: 2 }))).toBeLessThan(1e6)
 })
 
-it.each([true, false])('sends hardly more from each of 32 workers than from each of 8 (copies: %s)', slow, async (copies) => {
+it.each([true, false])('sends hardly more from each of 32 workers than from each of 8 (copies: %s)', release, async (copies) => {
   const rows = await friedman(20_000)
   const [few, many] = [await learn(rows, 8, { copies }), await learn(rows, 32, { copies })]
   expect(busiest(many) / busiest(few)).toBeLessThanOrEqual(1.25)
@@ -38,20 +38,20 @@ it.each([true, false])('sends hardly more from each of 32 workers than from each
   expect(many.state).toEqual(few.state)
 })
 
-it.each([true, false])('runs on 128 workers in one process (copies: %s)', slow, async (copies) => {
+it.each([true, false])('runs on 128 workers in one process (copies: %s)', release, async (copies) => {
   const rows = await friedman(2000)
   const run = await learn(rows, 128, { copies })
   expect(busiest(run, 'messages')).toBeLessThanOrEqual(1500)
   expect(run.state).toEqual((await learn(rows, 1)).state)
 })
 
-it('adds histograms within a host first', slow, async () => {
+it('adds histograms within a host first', release, async () => {
   const { traffic } = await learn(await friedman(20_000), 8, { copies: false }, { threadsPerProcess: 2 })
   const crossing = traffic.links.filter(({ from, to }) => from >> 1 !== to >> 1)
   expect(crossing.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThanOrEqual(27e6)
 })
 
-it('sends about half a histogram for each leaf between two processes', slow, async () => {
+it('sends about half a histogram for each leaf between two processes', release, async () => {
   const rows = await friedman(5000)
   const run = await learn(rows, 2, { copies: false })
   expect(busiest(run)).toBeLessThan(0.65 * 63 * 50 * 2048)

@@ -25,6 +25,7 @@ import type { KeptRecipe } from '../../splits/kept-split.ts'
 import { plainRows } from '../../splits/plain-rows.ts'
 import { thisWorker } from '../../splits/this-worker.ts'
 import { fingerprintOf } from '../../fingerprint.ts'
+import { release, slowSample } from '../../../../tests/slow.ts'
 
 const root = relative('.', tempFolder('on-workers'))
 afterEach(() => vi.unstubAllEnvs())
@@ -117,7 +118,7 @@ async function bothWays(path: string, options: CsvOptions) {
 
 const usual: CsvOptions = { target: 'y', detect: 'full', unlabelled: 'drop' }
 
-it.each(['excel.csv', 'jsonl', 'parquet'])('merges every kind of column in %s', async (format) => {
+it.each(['excel.csv', 'jsonl', 'parquet'])('merges every kind of column in %s', slowSample(0), async (format) => {
   const { alone, inSplits, isKept } = await bothWays(write(format, { ...features, y: targets['lateClass'] }), usual)
   expect(inSplits).toEqual(alone)
   expect(isKept).toBe(true)
@@ -132,7 +133,7 @@ it.each([
   expect(lazyOf((await readFile(path)).features)?.recipe?.kind === 'kept').toBe(isKept)
 })
 
-it('equals the single reader for random tables and options', async () => {
+it('equals the single reader for random tables and options', release, async () => {
   const tables = fc.record({
     format: fc.constantFrom(...Object.keys(formats)),
     names: fc.shuffledSubarray(Object.keys(features), { maxLength: 3 }),

@@ -20,7 +20,6 @@ import { cut, type Cut } from './cut.ts'
 import { addingUp, micro, summedPrefix } from './micro.ts'
 import { remat } from './remat.ts'
 import { simplify } from './simplify.ts'
-import { slowExcept } from '../../../../tests/slow.ts'
 
 type Arrays = Record<string, NumericArray>
 
@@ -133,7 +132,7 @@ function expectClose(got: ArrayLike<number> | undefined, expected: ArrayLike<num
   expect(off, `${name}: element ${off} is ${got?.[off]}, expected ${values[off]}`).toBe(-1)
 }
 
-describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s', slowExcept(0, 2, 5), (_, subject) => {
+describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s', (_, subject) => {
   const whole = trainingGraph(subject.model, 'cross-entropy')
   const cases = subject.boundaries.map((boundaries) => [boundaries.join(', '), boundaries] as const)
   let arrays: Arrays

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { pythonProcesses, skipsAtari, skipsGymnasium, useGymnasium } from '../../../../../tests/gymnasium.ts'
-import { slow } from '../../../../../tests/slow.ts'
+import { slow, slowSample } from '../../../../../tests/slow.ts'
 import { inRunScope } from '../../../../base/memory/run-scope.ts'
 import { rng } from '../../../../base/rng.ts'
 import { type EnvironmentBatch, hasEnded, openEnvironments } from '../environment-batch.ts'
@@ -108,7 +108,7 @@ describe.skipIf(skipsGymnasium)('environments in Python', { timeout: 120_000 }, 
     [own('NanReward'), 'DATA', /the reward nan/],
     [own('NanObservation'), 'DATA', /an observation contains NaN/],
     [own('Dies'), 'DATA', /process ended/],
-  ])('%s fails with one line', slow, async (id, code, message) => {
+  ])('%s fails with one line', slowSample(0, 1), async (id, code, message) => {
     const error = await withBatch(id, 1, (batch) => batch.step()).catch((thrown: unknown) => thrown)
     expect(error).toMatchObject({ code, message: expect.stringMatching(message) })
     expect((error as Error).message).toMatch(/^gym:.*$/)

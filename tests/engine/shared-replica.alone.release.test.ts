@@ -1,7 +1,6 @@
 import type { Worker } from 'node:worker_threads'
 import { expect, it } from 'vitest'
 import { data, nn, optim } from '../../dist/index.js'
-import { slow } from '../slow.ts'
 import { run, sameBits } from '../systems/small-run.ts'
 
 const tables = {
@@ -16,7 +15,7 @@ const cases = Object.entries({ 'whole sums': { reproducible: true }, 'slices of 
 const threads: Worker[] = []
 process.on('worker', (thread) => threads.push(thread))
 
-it.each(cases)('threads that share a replica reach the same bits if one of them ends at any moment: %s', slow, async (_, options) => {
+it.each(cases)('threads that share a replica reach the same bits if one of them ends at any moment: %s', async (_, options) => {
   const spec = { workers: 2, optimizer: optim.adam(), until: { steps: 1500 }, evaluateEvery: 1000, ...options }
   let ending: Promise<number> | undefined
   const onEvent = ({ type }: { readonly type: string }): void => {

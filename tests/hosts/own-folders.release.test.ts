@@ -7,11 +7,10 @@ import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { readManifest, readTensors } from '../../src/engine/checkpoint/checkpoint.ts'
 import { readMetrics } from '../../src/engine/records/run-folder.ts'
 import { dist } from '../contracts/built.ts'
-import { slow } from '../slow.ts'
 import { canHaveHosts } from './launch-on.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 
-describe.skipIf(!canHaveHosts)('hosts with separate folders', { ...slow, timeout: 180_000 }, () => {
+describe.skipIf(!canHaveHosts)('hosts with separate folders', { timeout: 180_000 }, () => {
   let hosts: SimulatedHosts
   beforeAll(() => {
     hosts = new SimulatedHosts(2)

@@ -2,12 +2,11 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { stream } from '../../dist/index.js'
 import { collectGarbage } from '../../src/base/memory/collect-garbage.ts'
-import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 const folder = tempFolder('stream-memory')
 
-it('needs no more memory after ten million rows than after one million', { ...slow, timeout: 600_000 }, async () => {
+it('needs no more memory after ten million rows than after one million', { timeout: 600_000 }, async () => {
   const lines = Array.from(
     { length: 5000 },
     (_, row) => `${row % 97},${row % 13 === 0 ? `#-${row}` : 'usual'},${row % 97 < 40 ? 'a' : 'b'}\n`,

@@ -8,7 +8,6 @@ import { data, fit as learn, KMeans } from '../../../dist/index.js'
 import type { FitRun, FitSpec } from '../../../dist/run/fit.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { type RabbitMq, skipsRabbitMq, startRabbitMq } from '../../rabbitmq.ts'
-import { slow } from '../../slow.ts'
 import { tempFolder } from '../../temp-folder.ts'
 import { plainAmqp } from '../../without-companion.ts'
 import { bytesExcept, bytesIn } from '../traffic.ts'
@@ -38,7 +37,7 @@ describe('without a broker', () => {
     expect([resultOf(one), resultOf(all)]).toEqual([resultOf(whole), resultOf(whole)])
   })
 
-  it('gives the same result if it cuts a long chunk into slices', slow, async () => {
+  it('gives the same result if it cuts a long chunk into slices', async () => {
     const many = await data.load('blobs', { rows: 10_000, testRows: 0, dims: 128 })
     // Choosing so many centres would take much longer than the step.
     const input = { initialCenters: Array.from(many.features.values.subarray(0, 256 * 128)) }
@@ -69,7 +68,7 @@ describe('without a broker', () => {
   })
 })
 
-describe.skipIf(skipsRabbitMq)('with RabbitMQ', slow, () => {
+describe.skipIf(skipsRabbitMq)('with RabbitMQ', () => {
   let rabbit: RabbitMq
   beforeAll(async () => {
     rabbit = await startRabbitMq()

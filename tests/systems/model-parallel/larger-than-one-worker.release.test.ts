@@ -8,7 +8,6 @@ import { buildContext } from '../../../src/engine/program/build-context.ts'
 import { shardParameters } from '../../../src/engine/sharding/shard-parameters.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { distance, run } from '../small-run.ts'
-import { slow } from '../../slow.ts'
 import { useOwnProcesses } from '../../own-processes.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-larger-'))
@@ -22,7 +21,7 @@ const wide = (width: number, layers: number, init: ReturnType<typeof nn.init.uni
     return nn.dense(h, 3)
   })
 
-describe('unit by unit', slow, () => {
+describe('unit by unit', () => {
   const spec = {
     // The first of three workers has one row more than fits into a batch.
     data: rows,
@@ -62,7 +61,7 @@ it('learns the same if the last workers have no shard of a layer', async () => {
   expect(distance(await run({ ...spec, system: 'fsdp', workers: 7 }), await run({ ...spec, system: 'solo' }))).toBeLessThan(1e-5)
 })
 
-it('fsdp gathers a large parameter again instead of keeping its slices', slow, async () => {
+it('fsdp gathers a large parameter again instead of keeping its slices', async () => {
   const model = nn.model('sliced', { x: [21] }, ({ x }) => {
     const joined = nn.parameter(x, 'joined', [1600, 800], { init: nn.init.uniform(0.05) })
     let h = nn.dense(x, 800)
@@ -89,7 +88,7 @@ it('keepBest starts at the resumed step if the first run did not use it', async 
   expect(best?.step).toBe(22)
 })
 
-describe.skipIf(!hasMpi())('on MPI', slow, () => {
+describe.skipIf(!hasMpi())('on MPI', () => {
   const peaks = async (system: string, width: number): Promise<readonly number[]> => {
     using _ = useOwnProcesses()
     const model = wide(width, 8, nn.init.constant(1 / width))

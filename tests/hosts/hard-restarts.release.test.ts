@@ -2,12 +2,11 @@
 import { writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { kill } from '../failures/processes.ts'
-import { slow } from '../slow.ts'
 import { ClusterRun, expectIdle, hostsWith, isChosen, libraries, threeWorkers } from './cluster-run.ts'
 
 const endless = '--system bsp --workload mlp/waveform --global-batch-size 48 --steps 10000000'
 
-describe.each(libraries)('with %s', { ...slow, timeout: 240_000 }, (library) => {
+describe.each(libraries)('with %s', { timeout: 240_000 }, (library) => {
   const usual = it.runIf(isChosen(library, library === 'the installed MPI'))
   const rare = it.runIf(isChosen(library, false))
 
