@@ -12,6 +12,8 @@ export interface RowRules {
   readonly dropsIds: boolean
   /** Whether columns of paths, and the arrays of an archive, become the inputs of a network. */
   readonly findsInputs: boolean
+  /** Whether a file from PyTorch has the parameters, the dropout and the loss of its module. Otherwise only its graph counts. */
+  readonly readsModules: boolean
   /** Whether a language model learns the answers of prompts and chats. Otherwise it learns running text. */
   readonly findsAnswers: boolean
   /** Whether a fit leaves out the columns that only count the rows. */
@@ -32,6 +34,7 @@ export const usualRowRules: RowRules = {
   findsLocalTimes: true,
   dropsIds: true,
   findsInputs: true,
+  readsModules: true,
   findsAnswers: true,
   findsSerialNumbers: true,
   preparation: 'automatic',

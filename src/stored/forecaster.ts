@@ -1,4 +1,4 @@
-/** The metadata in the safetensors file of a forecaster. Its entry `content` is JSON. */
+/** The metadata in the safetensors file of a forecaster. Its entry `forecaster` is JSON. */
 import { CheckpointError } from '../base/errors.ts'
 import { type Format, metadataFields, type Plain } from './format.ts'
 
@@ -13,11 +13,11 @@ function unadjustedContent({ setup: { lag, ...setup }, series, ...content }: Pla
   }
 }
 
-/** 0.5.0 marked its own files with `rules`, and did not use `lag`. */
-function forecasterFrom1(metadata: Plain): Plain {
-  const content = JSON.parse(metadata['content'])
+/** 0.5.0 marked its own files with `rules`, and did not use `lag`. It checks no version, so only the new name of the entry stops it. */
+function forecasterFrom1({ content: text, ...metadata }: Plain): Plain {
+  const content = JSON.parse(text)
   const { rules, lag: _, ...setup } = content.setup
-  return { ...metadata, content: JSON.stringify(rules ? { ...content, setup } : unadjustedContent(content)) }
+  return { ...metadata, forecaster: JSON.stringify(rules ? { ...content, setup } : unadjustedContent(content)) }
 }
 
 export const forecasterFormat: Format = {
@@ -27,3 +27,9 @@ export const forecasterFormat: Format = {
   fields: metadataFields,
   Fault: CheckpointError,
 }
+
+/** The result of one piece of work, in the checkpoint of an unfinished forecast. */
+export const forecastStepFormat: Format = { kind: 'tutti-forecast-step', version: 1, Fault: CheckpointError }
+
+/** The names of these files are hashes that include the release which introduced them. */
+export const stepSalt = '0.5.0'

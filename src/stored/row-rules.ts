@@ -7,6 +7,7 @@ export const rulesOf050 = {
   findsLocalTimes: true,
   dropsIds: true,
   findsInputs: true,
+  readsModules: true,
   findsAnswers: true,
   findsSerialNumbers: true,
   preparation: 'automatic',
@@ -21,6 +22,7 @@ export const rulesOf040 = {
   findsLocalTimes: false,
   dropsIds: false,
   findsInputs: false,
+  readsModules: false,
   findsAnswers: false,
   fitsOnSplits: false,
 }

@@ -84,7 +84,7 @@ describe('a user’s table', () => {
   it('a run whose settings name no model resumes as mlp:64,32', async () => {
     const out = join(home, 'unnamed-model')
     await tutti('run', '--data', people, '--model', 'mlp:64,32', '--steps', '5', '--out', out)
-    const { model: _, version: __, ...settings } = JSON.parse(await readFile(join(out, 'command.json'), 'utf8')) as { model: string }
+    const { model: _, version: __, ...settings } = JSON.parse(await readFile(join(out, 'command.json'), 'utf8'))
     await writeFile(join(out, 'command.json'), JSON.stringify(settings))
     const run = await tutti('run', '--resume', out, '--steps', '10', '--json')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-64-32/people', steps: 10 })

@@ -35,6 +35,8 @@ const refused = {
   refit: false,
   weight: 'at',
   embed: 'a',
+  device: 'gpu',
+  precision: 'tf32',
   embedColumns: ['shop'],
   system: 'bsp',
   systemOptions: {},
@@ -54,8 +56,6 @@ describe('forecasts', () => {
       names: (await acceptedOptions(result)).filter((name) => !passedOn.split(' ').includes(name)),
       cases: {
         ...Object.fromEntries(Object.entries(refused).map(([name, value]) => [name, { value, rejected: `${name} does not apply` }])),
-        device: { value: 'gpu', rejected: 'cannot use a GPU' },
-        precision: { value: 'tf32', rejected: 'only to a GPU' },
         time: { value: 'at' },
         horizon: { value: 2 },
         by: { value: 'shop' },

@@ -103,7 +103,7 @@ describe.skipIf(lacksPlugins())('on the device', () => {
   it('a deep network passes, although it amplifies rounding beyond the limit', async () => {
     const { summary } = await run({
       ...onDevice,
-      model: deepNetwork(nn),
+      model: deepNetwork(nn as never) as never,
       precision: 'bfloat16',
       until: { steps: 1 },
     })

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { runWhole, type WorkloadOptions } from '../../dist/experiments/workloads/run.js'
 import { optim, type RunRecord, schedule } from '../../dist/index.js'
 import { kill } from '../failures/processes.ts'
-import { slowSample } from '../slow.ts'
+import { releaseUnless } from '../slow.ts'
 import { ClusterRun, hostsWith, isChosen, libraries, threeWorkers } from './cluster-run.ts'
 import { learnedDistance } from 'tutti/systems'
 
@@ -77,7 +77,7 @@ describe.each(libraries)('with %s', { timeout: 240_000 }, (library) => {
   for (const [system, change] of pairs)
     it.runIf(isChosen(library, usual.includes(`${library}, ${system}, ${change}`)))(
       `${system} continues after ${change}`,
-      slowSample(4),
+      releaseUnless(['bsp, a cut link', 'automl-random, the killed host of rank 0'].includes(`${system}, ${change}`)),
       async () => {
         const given = cases[system] as Case
         // The driver needs a fourth host to outlive that of rank 0.

@@ -40,6 +40,10 @@ it.each([
   const before = readRun(dir).summary.steps
   expect(await printed(`${command} --resume ${dir}${flags}`)).toEqual(like(json('answers.json')[dir], 3))
   if (command === 'run') expect(readRun(dir).summary.resumedAt ?? 0).toBe(before)
+  if (dir !== 'stopped/forecast') return
+  // It repeats no finished step, so it ends with as many as a new one.
+  await printed(`${stopped.forecast} --out unbroken`)
+  expect(readRun(dir).summary.steps).toBe(readRun('unbroken').summary.steps)
 })
 
 it.each(Object.entries(runs))('the program %s resumes', async (name, run) => {

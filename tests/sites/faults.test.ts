@@ -93,7 +93,7 @@ describe('a run between sites', slow, () => {
     ['bsp', 'a cut link', network('bsp'), () => relay.cut()],
     ['local', 'a cut link', network('local'), () => relay.cut()],
     ['diloco', 'a cut link', network('diloco', { innerSteps: 4 }), () => relay.cut()],
-  ])('by %s survives %s', slowSample(0), async (_, __, run, fault) => {
+  ])('by %s survives %s', slowSample(0, 1), async (_, __, run, fault) => {
     const unbroken = await run({})
     let hasStruck = false
     function onEvent(event: tutti.RunEvent): void {

@@ -17,7 +17,7 @@ import {
 } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { writeSales } from './sales.ts'
-import { release, releaseExcept, slowSample } from '../slow.ts'
+import { release, releaseExcept, releaseUnless } from '../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-size-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -56,7 +56,7 @@ describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s
     expect((await byClass.fit(onDisk[kind], how)).estimator_.coef_).toEqual(byRow.estimator_.coef_)
   })
 
-  it('get the preprocessing instead of the rows, and train on their own rows', slowSample(1), async () => {
+  it('get the preprocessing instead of the rows, and train on their own rows', releaseUnless(kind === 'dense'), async () => {
     const spec = { ...network, data: onDisk[kind], workers: 2, fabric: 'mpi' } as const
     expect(serialize(planTraining(spec).job).length).toBeLessThan(50_000)
     const run = await train(spec)

@@ -33,7 +33,7 @@ it('fit never gets the ids, and learns from the texts', async () => {
   const { stdout, stderr } = await run(`${fit} --workers 2 --out plain`)
   expect(stderr).toContain('not used as a feature, because it only identifies the rows: order_id (--categorical or --text keeps')
   expect(stdout).toMatch(/accuracy +1\.00/)
-  expect(String(fileIn('plain', 'background.json'))).toContain('["(id)"]')
+  expect(String(fileIn('plain', 'background.json'))).toContain('{"name":"order_id","words":[]}')
   const predicted = await run('predict plain orders.csv --keep order_id')
   expect(predicted.stdout).toContain(order(7).split(',')[0])
   expect(predicted.stderr).not.toContain('order_id')

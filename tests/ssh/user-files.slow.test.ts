@@ -99,7 +99,7 @@ export default { ...corridor, rescale: false, make(random: never) {
     await run('cmp {near,far}/model.safetensors && diff -r {near,far}.csv')
   })
 
-  it('keep nothing but the kit', release, async () => {
+  it('keep nothing but the kit', async () => {
     const others = "find /home /tmp /var/tmp /dev/shm \\( -name kits -o -name .ssh \\) -prune -o -type f ! -name '.*' -print"
     await expect.poll(() => hosts.root('c', others), { timeout: 30_000 }).toBe('')
   })

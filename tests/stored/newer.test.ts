@@ -3,7 +3,7 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync 
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, vi } from 'vitest'
-import { autofit, data, LabelEncoder, load, Pipeline, Ridge, readBackground } from '../../dist/index.js'
+import { autofit, data, GaussianNB, LabelEncoder, load, Pipeline, Ridge, readBackground } from '../../dist/index.js'
 import { onnx } from '../../src/base/files/onnx-proto.ts'
 import { decodeSafetensors, encodeSafetensors } from '../../src/base/files/safetensors.ts'
 import { UnfinishedBenchmark } from '../../src/experiments/bench/unfinished.ts'
@@ -118,7 +118,7 @@ it.each(cases)('%s with a newer %s', async (folder, file, change, read) => {
 })
 
 it('a saved model names its kind and version', async () => {
-  const model = await new Pipeline(['auto', new Ridge()]).fit(rows)
+  const model = await new Pipeline(['auto', new GaussianNB()]).fit(rows)
   for (const each of [model, model.estimator_]) {
     expect(decodeSafetensors(each.toBytes(), '').metadata).toMatchObject({ 'tutti.format': 'tutti-estimator', 'tutti.version': '1' })
     const entries = onnx.ModelProto.decode(each.toOnnx()).metadataProps.map(({ key, value }) => [key, value])

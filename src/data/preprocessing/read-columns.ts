@@ -93,10 +93,7 @@ type Parser = (cell: unknown, row: number) => number
 /** Parses equal cells once. */
 function cached(parse: Parser): Parser {
   const parsed = new Map<unknown, number>()
-  return (cell, row) => {
-    if (!parsed.has(cell)) parsed.set(cell, parse(cell, row))
-    return parsed.get(cell)!
-  }
+  return (cell, row) => parsed.getOrInsertComputed(cell, () => parse(cell, row))
 }
 
 function categoryParser(column: ColumnInfo, coder: ReturnType<typeof categoryCoder>): Parser {

@@ -14,7 +14,7 @@ import { scoreOfRun } from './run-score.ts'
 export interface ListedRun {
   readonly dir: string
   /** `killed` means that the run has neither ended nor a living driver. On S3, that cannot be told from `running`: both are `unfinished`. */
-  readonly status: RunSummary['status'] | 'running' | 'killed' | 'unfinished' | 'damaged'
+  readonly status: RunSummary['status'] | 'running' | 'killed' | 'unfinished' | 'damaged' | 'unreadable'
   /** Why it is damaged. */
   readonly reason?: string
   readonly system?: string
@@ -95,7 +95,7 @@ function describeRun(dir: string): ListedRun {
     const { system, workload, workers, startedAt } = config
     return { dir, status, system, estimator: fitIn(dir)?.flags.estimator, workload, workers, steps, score, trainSeconds, startedAt }
   } catch (error) {
-    if (error instanceof TuttiError && 'got' in error.details) return { dir, status: 'damaged', reason: error.message }
+    if (error instanceof TuttiError && 'got' in error.details) return { dir, status: 'unreadable', reason: error.message }
     return damaged('the record')
   }
 }

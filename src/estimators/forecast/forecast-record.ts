@@ -14,6 +14,8 @@ import { RunFolder, readConfig, readMetrics } from '../../engine/records/run-fol
 import { fabricNames } from '../../fabric/launch.ts'
 import { runConfig } from '../../run/launch/run-config.ts'
 import { givenWorkers, spreadOf } from '../../run/launch/spread.ts'
+import { forecastStepFormat, stepSalt } from '../../stored/forecaster.ts'
+import { headOf, upgraded } from '../../stored/format.ts'
 import { fitStateFile } from '../workflow/fit-state.ts'
 import { type ForecastOptions, forecastChecks } from './forecast-options.ts'
 import { expectedWorkers } from '../../run/launch/check-hosts-of.ts'
@@ -53,14 +55,14 @@ export class ForecastRecord implements Disposable {
 
   /** Does a piece of work whose result is JSON, unless an earlier part of the fit has done it. */
   async remember<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const { programHash, dataHash, version } = this.#config
-    const name = join('checkpoint', `${hashOf([key, programHash, dataHash, version]).slice(0, 24)}.json`)
+    const { programHash, dataHash } = this.#config
+    const name = join('checkpoint', `${hashOf([key, programHash, dataHash, stepSalt]).slice(0, 24)}.json`)
     const saved = this.#from === undefined ? undefined : objectIn(readText(join(this.#from, name)) ?? '')
-    if (saved && 'result' in saved) return saved['result'] as T
+    if (saved && 'result' in saved) return upgraded(forecastStepFormat, saved, name)['result'] as T
     const result = await work()
     this.#tryTo(() => {
       makeFolder(join(this.#folder.dir, 'checkpoint'))
-      replaceFile(join(this.#folder.dir, name), new TextEncoder().encode(JSON.stringify({ key, result })))
+      replaceFile(join(this.#folder.dir, name), new TextEncoder().encode(JSON.stringify({ ...headOf(forecastStepFormat), key, result })))
     })
     const row = { kind: 'step', step: this.#metrics.length + 1, epoch: 0, samples: 0, time: this.#seconds(), loss: Number.NaN } as const
     this.#metrics.push(row)
@@ -138,8 +140,11 @@ function resumedFolder(dir: string | undefined, config: RunConfig): string | und
     if (existsSync(join(dir, 'model.safetensors'))) return undefined
     throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of an unfinished forecast`, { dir })
   }
-  const { dataHash, programHash } = readConfig(dir) ?? config
+  const { dataHash, programHash, options } = readConfig(dir) ?? config
   if (dataHash === config.dataHash && programHash === config.programHash) return dir
   const changed = dataHash === config.dataHash ? 'options' : 'rows'
-  throw new CheckpointError(`resume: the ${changed} have changed since ${dir} was written — expected the same ${changed} (start a new fit)`)
+  const [stored, given] = [options, config.options] as Readonly<Record<string, unknown>>[]
+  const name = Object.keys({ ...stored, ...given }).find((each) => hashOf([stored?.[each]]) !== hashOf([given?.[each]]))
+  const expected = changed === 'options' && name ? `the same value of ${name}` : `the same ${changed}`
+  throw new CheckpointError(`resume: the ${changed} have changed since ${dir} was written — expected ${expected} (start a new fit)`)
 }

@@ -181,7 +181,7 @@ export class Forecaster {
     const content: Content = { setup: this.setup, members, series, timelines }
     replaceFile(
       path,
-      encodeSafetensors(tensors, { ...metadataHeadOf(forecasterFormat), estimator: 'Forecaster', content: JSON.stringify(content) }),
+      encodeSafetensors(tensors, { ...metadataHeadOf(forecasterFormat), estimator: 'Forecaster', forecaster: JSON.stringify(content) }),
     )
   }
 
@@ -189,9 +189,9 @@ export class Forecaster {
   static read(path: string): Forecaster {
     const bytes = readSaved(path)
     return buildFromSafetensors(bytes, path, (metadata) => {
-      const { content } = upgraded(forecasterFormat, metadata, path)
+      const { forecaster } = upgraded(forecasterFormat, metadata, path)
       const { tensors } = decodeSafetensors(bytes, path)
-      const { setup, members, series, timelines } = JSON.parse(content) as Content
+      const { setup, members, series, timelines } = JSON.parse(forecaster) as Content
       return new Forecaster(
         setup,
         members.map(({ name, notes }, at) => ({ name, learner: notes && (unpackModel(notes, at, tensors, path) as Learner) })),

@@ -12,7 +12,6 @@ import { compile } from './compile.ts'
 import { hasLibrary } from './onednn/library.ts'
 import type { Bound, Executable } from './executable.ts'
 import type { ArenaKind } from './ort.ts'
-import { release } from '../../../tests/slow.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -50,7 +49,7 @@ function bindAll(executables: readonly Executable[], arrays: Record<string, Nume
 }
 
 describe.each(drivers)('%s', (driver) => {
-  test('compiling and closing thousands of executables does not grow the process', { ...release, timeout: 240_000 }, async () => {
+  test('compiling and closing thousands of executables does not grow the process', { timeout: 240_000 }, async () => {
     const graph = smallGraph(driver)
     const arrays = { ...inputsOf(graph, 2), y: new Float32Array(2 * 1024) }
     const residentAfter = async (count: number): Promise<number> => {

@@ -83,7 +83,7 @@ export async function openTrained(
   { model: name = '', maxTokens, imageSize, rowRules }: RunSettings,
   output: Output,
 ): Promise<TrainedModel> {
-  const asStored = rowRules?.findsInputs === false ? { [changeGraph]: withoutTrainingFacts } : {}
+  const asStored = rowRules?.readsModules === false ? { [changeGraph]: withoutTrainingFacts } : {}
   if (isPretrained(name)) return openPretrained(name, { ...present({ maxTokens, imageSize }), ...asStored }, output)
   const { loadModel } = await import('../../../nn/inference/trained-model.ts')
   const trained = loadModel(findModelFile('run', name), asStored)

@@ -10,8 +10,7 @@ const labelsByDay = new Map<string, string[]>()
 
 function cached(key: string, compute: () => string[]): string[] {
   if (labelsByDay.size > 50_000) labelsByDay.clear()
-  if (!labelsByDay.has(key)) labelsByDay.set(key, compute())
-  return labelsByDay.get(key)!
+  return labelsByDay.getOrInsertComputed(key, compute)
 }
 
 /** The places of a day in its month and its year. */
