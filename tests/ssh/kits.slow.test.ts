@@ -81,7 +81,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(await hosts.output('b', 'ls /mnt/tutti-kits')).toBe('lock\n')
   })
 
-  it('trains with dots, accounts, aliases, tcsh and an odd home, and keeps the last two kits', release, async () => {
+  it('trains with dots, accounts, aliases, tcsh and an odd home, and keeps the last two kits', async () => {
     await hosts.root('a', 'echo 127.0.1.1 me.lab.test >>/etc/hosts; rm /home/user/.ssh/authorized_keys')
     await hosts.output('c', 'usermod -s /usr/bin/tcsh -m -d "$(cat)" other', { as: 'root', input: oddHome })
     await hosts.output('b', `mkdir ${kits}/kit-{older,old} && touch -d yesterday ${kits}/kit-older && echo 'printf Welcome' >.bashrc`)
@@ -92,7 +92,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     await expect.poll(() => hosts.left(), { timeout: 30_000 }).toEqual([])
   })
 
-  it('names a firewall before it sends anything, and replaces only a kit that has lost a file', release, async () => {
+  it('names a firewall before it sends anything, and replaces only a kit that has lost a file', async () => {
     const rules = 'iif lo accept; ct state established accept; tcp dport { 22, 2222 } accept; th dport 50000-50030 accept'
     for (const host of hosts.names)
       await hosts.root(host, `echo 'table ip wall { chain in { type filter hook input priority 0; policy drop; ${rules}; }; }' | nft -f -`)
