@@ -7,7 +7,6 @@ import { data, load, runWorkload } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { serve } from '../cli/start-server.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { slowSample } from '../slow.ts'
 
 const root = tempFolder('text-pairs')
 const tiny = (name: string): string => join(import.meta.dirname, '../golden/pretrained', name)
@@ -46,7 +45,7 @@ async function run(name: string, file: string, ...flags: string[]): Promise<stri
 }
 
 describe('a language model', () => {
-  it.each(Object.entries({ pairs, chats }))('learns %s, and reads them from every format', slowSample(0), async (name, rows) => {
+  it.each(Object.entries({ pairs, chats }))('learns %s, and reads them from every format', async (name, rows) => {
     const out = await run(name, write(`${name}.jsonl`, repeated<Record<string, unknown>>(rows)), '--model', tiny('llama'), '--workers', '2')
     const scores = new Set<number>()
     for (const file of ['new.jsonl', 'new.csv', 'new.parquet'].map((each) => write(name + each, rows))) {
