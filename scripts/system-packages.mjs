@@ -16,6 +16,7 @@ const systemParts = [
   { what: 'Chromium', for: 'test', present: () => hasCommand('chromium'), packages: [['chromium']] },
   { what: 'iproute2', for: 'test', present: () => hasCommand('ip'), packages: [['iproute2']] },
   { what: 'ffmpeg', for: 'slow test', present: () => hasCommand('ffmpeg'), packages: [['ffmpeg']] },
+  { what: 'tcpdump', for: 'slow test', present: () => hasCommand('tcpdump'), packages: [['tcpdump']] },
   { what: 'LaTeX', for: 'slow test', present: () => hasCommand('pdflatex'), packages: [['texlive-latex-recommended']] },
   {
     what: 'Mosquitto',

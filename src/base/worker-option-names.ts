@@ -10,6 +10,7 @@ export const workerOptionNames = [
   'mpirunArgs',
   'ports',
   'kit',
+  'trustedNetwork',
   'timeoutMs',
 ] as const
 

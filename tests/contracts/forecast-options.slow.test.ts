@@ -27,7 +27,7 @@ async function result(options: Options) {
 
 /** A forecast passes these to each fit of a regressor, like `seed`. */
 const passedOn =
-  'fabric workers threadsPerProcess hosts hostsFrom minWorkers restarts mpirunArgs ports kit memory passes reproducible timeoutMs network faults onEvent workload'
+  'fabric workers threadsPerProcess hosts hostsFrom minWorkers restarts mpirunArgs ports kit trustedNetwork memory passes reproducible timeoutMs network faults onEvent workload'
 const refused = {
   positive: 'a',
   split: 'last',

@@ -61,6 +61,7 @@ const limits = {
   hosts: spreading.hosts,
   ports: spreading.ports,
   kit: spreading.kit,
+  trustedNetwork: spreading.trustedNetwork,
   network: spreading.network,
   ...ofCompare({
     threadsPerProcess: {},

@@ -203,6 +203,7 @@ const spreading = ofTrain({
   hostsFrom: { path: { kind: 'input' }, value: 'file', parse: String },
   ports: { value: 'first-last', parse: parsePortRange },
   kit: { negated: true, doc: 'do not send Node, tutti, Open MPI and oneDNN to hosts that lack them' },
+  trustedNetwork: {},
   minWorkers: {},
   restarts: {},
   memory: { value: 'bytes', takes: 'such as 2GB; larger data is read from the disk in passes', parse: parseMemory },

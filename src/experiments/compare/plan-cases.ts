@@ -118,7 +118,7 @@ class CasePlanner {
   async plan(one: CompareCase): Promise<PlannedCase> {
     const { own, isLenient, isIgnored, version } = this.#planning
     const system = findSystem(one.system)
-    const { hosts: _, mpirunArgs: __, ports: ___, kit: ____, ...ofThisHost } = this.#spec
+    const { hosts: _, mpirunArgs: __, ports: ___, kit: ____, trustedNetwork: _____, ...ofThisHost } = this.#spec
     const given = optionsOf(one, system, usesMpi(one.fabric) || !this.#hasMpi ? this.#spec : ofThisHost)
     const variant = one.systemOptions && [system.id, ...Object.entries(one.systemOptions).map((pair) => pair.join('='))].join(':')
     const emulated = one.emulate && emulationText(one.emulate)

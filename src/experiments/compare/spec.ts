@@ -54,7 +54,10 @@ export interface CompareCase extends Pick<WorkloadOptions, 'network' | 'train' |
 
 /** The runs to compare: a list of `cases`, or every combination of the other lists. */
 export interface CompareSpec
-  extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'ports' | 'kit' | 'timeoutMs' | 'reproducible' | 'restarts'> {
+  extends Pick<
+    SpreadOptions,
+    'network' | 'hosts' | 'mpirunArgs' | 'ports' | 'kit' | 'trustedNetwork' | 'timeoutMs' | 'reproducible' | 'restarts'
+  > {
   /** The individual runs, instead of combinations. */
   readonly cases?: readonly CompareCase[]
   /** Runs that were left out of `cases`, with the reasons. The report lists them. */

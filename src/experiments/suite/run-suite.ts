@@ -26,7 +26,7 @@ import { type Preset, suiteVersion } from './presets.ts'
 import { accessOf, type HostAccess } from '../../fabric/hosts/host-access.ts'
 import { warnOfUnusedAccess } from '../../run/launch/spread.ts'
 
-export interface SuiteSpec extends Pick<HostAccess, 'ports' | 'kit'> {
+export interface SuiteSpec extends Pick<HostAccess, 'ports' | 'kit' | 'trustedNetwork'> {
   /** The default is that of the results in `out`, or `smoke`. */
   readonly preset?: Preset
   readonly out: string

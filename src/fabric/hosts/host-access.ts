@@ -14,10 +14,13 @@ export interface HostAccess {
   readonly ports?: string
   /** Whether a host without an equal installation gets a copy of this one (default: true). */
   readonly kit?: boolean
+  /** Whether workers on different hosts exchange plain messages (default: false). */
+  readonly trustedNetwork?: boolean
 }
 
 /** Picks these options from others. */
-export const accessOf = ({ mpirunArgs, ports, kit }: HostAccess): HostAccess => present({ mpirunArgs, ports, kit })
+export const accessOf = ({ mpirunArgs, ports, kit, trustedNetwork }: HostAccess): HostAccess =>
+  present({ mpirunArgs, ports, kit, trustedNetwork })
 
 /** The variables by which Open MPI recognises a job of Slurm, PBS, LSF or Grid Engine. */
 const schedulerVariables = ['SLURM_JOB_ID', 'PBS_NODEFILE', 'LSB_JOBID', 'PE_HOSTFILE']

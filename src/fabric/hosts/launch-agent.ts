@@ -1,6 +1,6 @@
 /**
  * Tells mpirun how to reach checked hosts. Instead of ssh, it calls a script of tutti, the *launch agent*, which enters the kit of a host
- * before it starts the daemon of Open MPI there.
+ * before it starts the daemon of Open MPI there. It also passes the token of the run, on the standard input of ssh.
  */
 import { isOpenMpi4 } from '../requirements.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
@@ -56,7 +56,6 @@ while [ -z "$host" ]; do
   case $1 in ${cases.join('\n')} esac
   shift || exit
 done
-[ -n "$setup" ] || exec ${ssh} "$host" "$@"
 command=$*
 if [ -n "$kit" ]; then
   until [ "\${1%${daemon}}" != "$1" ]; do shift || exit; done
@@ -65,6 +64,7 @@ if [ -n "$kit" ]; then
   command=\${command% )}
 fi
 exec ${ssh} "$host" /bin/sh <<END
+export TUTTI_MPI_TOKEN=$TUTTI_MPI_TOKEN
 $setup
 $command
 END`

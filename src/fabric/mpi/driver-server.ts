@@ -1,5 +1,5 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import type { AddressInfo, Server, Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { ranksText } from '../core/progress.ts'
 import { listenWithin } from '../hosts/ports.ts'
@@ -7,8 +7,11 @@ import { frame, FrameReader } from '../launchers/frames.ts'
 import type { UpMessage } from '../launchers/messages.ts'
 import type { ProcessLink, Run } from '../launchers/run.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
+import { createDriverServer } from './driver-link.ts'
 import { ownNetworks } from './interfaces.ts'
+import type { KeyRequest } from './job-frame.ts'
 import type { LifelineHello, Lifelines } from './lifelines.ts'
+import { newKey } from './sealing.ts'
 
 /** Maximum bytes that a connection may send before it has presented the token. */
 const helloBytes = 65_536
@@ -26,29 +29,31 @@ const aliveEveryMs = 5000
 export class DriverServer {
   /** Proves to the driver that a connection belongs to this run. */
   readonly token = randomBytes(32).toString('hex')
+  /** Encrypts what MPI carries. It travels only over the connections to this server. */
+  readonly key = newKey()
   /** Processes that have connected so far. */
   connected = 0
   #run: Run<unknown>
-  readonly #server = createServer()
+  readonly #server: Server
   readonly #sockets = new Set<Socket>()
   readonly #late: NodeJS.Timeout
   readonly #alive: NodeJS.Timeout
   readonly #links = new Set<ProcessLink>()
   readonly #lifelines: Lifelines | undefined
 
-  private constructor(run: Run<unknown>, lifelines: Lifelines | undefined) {
+  private constructor(run: Run<unknown>, everywhere: boolean, lifelines: Lifelines | undefined) {
     this.#lifelines = lifelines
     this.#run = run
     this.#late = setTimeout(() => this.#notStarted(), startMs)
     this.#alive = setInterval(() => {
       for (const link of this.#links) link.send({ type: 'alive' })
     }, aliveEveryMs)
-    this.#server.on('connection', (socket) => this.#accept(socket))
+    this.#server = createDriverServer(this.token, everywhere, (socket) => this.#accept(socket))
   }
 
   /** @param everywhere - Listen on all addresses, for ranks on other hosts; otherwise on the loopback only. */
   static async open(run: Run<unknown>, everywhere: boolean, ports: string | undefined, lifelines?: Lifelines): Promise<DriverServer> {
-    const driver = new DriverServer(run, lifelines)
+    const driver = new DriverServer(run, everywhere, lifelines)
     try {
       await listenWithin(ports, (port) => driver.#server.listen(port, everywhere ? '0.0.0.0' : '127.0.0.1'))
     } catch (error) {
@@ -91,8 +96,9 @@ export class DriverServer {
 
   #accept(socket: Socket): void {
     const run = this.#run
+    if (!this.#server.listening) return void socket.destroy()
     this.#sockets.add(socket)
-    socket.setNoDelay(true)
+    socket.ref().setNoDelay(true)
     const silentMs = this.#lifelines ? silenceMs.withLifeline : silenceMs.without
     socket.setKeepAlive(true, silentMs)
     let link: ProcessLink | undefined
@@ -103,8 +109,9 @@ export class DriverServer {
       socket.destroy()
     }
     let reader = new FrameReader((value) => {
-      const hello = value as UpMessage | LifelineHello
+      const hello = value as UpMessage | LifelineHello | KeyRequest
       const rest = reader.stop()
+      if (hello.type === 'key' && sameToken(hello.token, this.token)) return void socket.end(this.key)
       if (hello.type === 'lifeline' && this.#lifelines && sameToken(hello.token, this.token)) {
         reader = new FrameReader(this.#lifelines.accept(socket, hello))
         reader.push(rest)

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import { serialize } from 'node:v8'
 import { ConfigError, errorToJSON, TransportError } from '../../base/errors.ts'
 import { giveBackMemory, machineMemory, requireMemory } from '../../base/memory/machine.ts'
 import { givenEnvironment } from '../../base/memory/native-environment.ts'
@@ -17,7 +16,7 @@ import { mpirunVersion } from '../requirements.ts'
 import { within } from '../within.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
 import { leavesThisHost, numberOfHosts, processHosts } from './host-list.ts'
-import { jobFrame, type JobPlace } from './job-frame.ts'
+import { jobBytes, type JobPlace } from './job-frame.ts'
 import { daemonMark } from './leftovers.ts'
 import { Lifelines } from './lifelines.ts'
 import { lostHosts } from './lost-hosts.ts'
@@ -82,7 +81,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   options.stopAtOnce?.addEventListener('abort', giveUp)
   let result: LaunchResult<Result>
   try {
-    lifelines.sendJob(serialize(jobFrame(options, place)))
+    lifelines.sendJob(jobBytes(options, place, server.key))
     void run.failed.then(() => endFailed(run, mpirun))
     await run.ended
     mpirun.quiet = !run.isClean
@@ -163,7 +162,7 @@ async function startWorld(
   const lifelines = new Lifelines(firstRun, silentMs, onExit)
   const server = await DriverServer.open(firstRun, everywhere, ports, lifelines)
   const addresses = [...new Set([...(report?.network.driverAddresses ?? []), ...ownAddresses(everywhere)])]
-  const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses }
+  const place = { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses, hasHosts: everywhere }
   const mark = randomBytes(8).toString('hex')
   const hostNames = namedHosts(hosts, mpirunArgs)
   const check = hostNames.length === 0 ? undefined : new HostCheck(hostNames, { ...accessOf(options), mark })
@@ -181,6 +180,8 @@ async function startWorld(
     hasStarted: () => server.connected > 0,
     extraArgs: [...(report ? withoutAgent(mpirunArgs) : mpirunArgs), ...(check ? ['--mca', daemonMark, mark] : [])],
     variables,
+    // The launch agent passes the token through ssh, and Slurm passes the whole environment.
+    exportsToken: everywhere && report === undefined && !usesSlurm(options),
   })
   let hasMpirun = true
   const world: World = {

@@ -19,6 +19,11 @@ export function settleLibraries(): void {
   })
 }
 
+/** Processes on one host need only shared memory. With its plug-in for TCP, Open MPI would listen on all addresses. */
+export function keepToThisHost(): void {
+  tellNativeCode({ OMPI_MCA_btl: 'self,vader' })
+}
+
 /**
  * Over TCP, a long message needs the receiver's consent, which queues behind the receiver's own data. The two directions of a link would
  * then take turns. So the first 512 KiB leave without consent, and without the flag `put`, the rest leaves in pieces that let it pass.

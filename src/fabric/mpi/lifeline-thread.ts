@@ -1,4 +1,5 @@
 /** The thread that keeps the lifeline of an MPI process (lifelines.ts). It does nothing else, so it responds while the others are busy. */
+import { hash } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { hostname } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -6,7 +7,7 @@ import { listenWithin } from '../hosts/ports.ts'
 import { frame, FrameReader } from '../launchers/frames.ts'
 import { beatMs, watchSilence } from '../launchers/silence.ts'
 import { whileWriting } from '../launchers/while-writing.ts'
-import { connectToDriver } from './connect-to-driver.ts'
+import { connectToDriver } from './driver-link.ts'
 import { ownNetworks } from './interfaces.ts'
 import { endDaemon } from './leftovers.ts'
 import type { LifelineHello, LifelineSpec, Peer, QuietPeer } from './lifelines.ts'
@@ -25,7 +26,7 @@ parentPort?.on('message', () => {
 const udp = spec.watchesLinks && process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0' ? createSocket('udp4') : undefined
 if (udp !== undefined) await listenWithin(spec.ports, (port) => udp.bind(port))
 /** Tells the datagrams of this run from those of an earlier one. */
-const mark = token.slice(0, 8)
+const mark = hash('sha256', token).slice(0, 8)
 udp?.on('error', () => {})
 udp?.on('message', (bytes) => {
   const [run, sender] = String(bytes).split(' ')

@@ -4,7 +4,7 @@
  */
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
-import { readlinkSync } from 'node:fs'
+import { readFileSync, readlinkSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { ProtocolError } from '../../base/errors.ts'
 import { minority } from '../core/header.ts'
@@ -76,12 +76,12 @@ function lookAround(native: Mpi): MpiWorld {
 }
 
 /**
- * Identifies a machine by its name and its network namespace. `MPI_Comm_split_type` uses host names only, and gives ranks inconsistent
+ * Identifies a machine by its name, its running kernel and its network namespace. `MPI_Comm_split_type` uses host names only, and gives ranks inconsistent
  * results if hosts (containers, namespaces) share a name.
  */
 function machineIdentity(): string {
   try {
-    return `${hostname()} ${readlinkSync('/proc/self/ns/net')}`
+    return `${hostname()} ${readFileSync('/proc/sys/kernel/random/boot_id')} ${readlinkSync('/proc/self/ns/net')}`
   } catch {
     return hostname()
   }

@@ -11,6 +11,7 @@ import type { TrafficCounter } from '../wrappers/counting.ts'
 import { loadMpi, type Mpi } from './bindings.ts'
 import { MailboxChannel } from './mailbox-channel.ts'
 import { MpiChannel } from './mpi-channel.ts'
+import { sealed } from './sealed-channel.ts'
 import { upTo } from '../../base/up-to.ts'
 
 type MpiSpec = TransportSpec & { readonly kind: 'mpi' | 'hybrid' }
@@ -23,7 +24,7 @@ export function mpiTransport(
   traffic: TrafficCounter,
 ): { comm: GroupCommunicator; mailbox: Communicator | undefined } {
   const mpi = loadMpi()
-  const { timeoutMs, companion } = begin.run
+  const { timeoutMs, companion, key } = begin.run
   const { comms, ranksPerProcess } = transport
   const service = begin.role === 'service'
   const rank = begin.process.ranks[begin.localRank] as number
@@ -37,8 +38,8 @@ export function mpiTransport(
       : hybridChannel(begin, transport, mpi, lane, seats)
   const mailbox = new MailboxChannel(mpi, lane, { rank, seats, lanes: comms.mailbox, worldRanks, hostOf })
   return {
-    comm: new GroupCommunicator(shaped(channel, begin), traffic, timeoutMs, lifeOn(lane, begin)),
-    mailbox: new GroupCommunicator(shaped(mailbox, begin), traffic, timeoutMs),
+    comm: new GroupCommunicator(shaped(sealed(channel, key), begin), traffic, timeoutMs, lifeOn(lane, begin)),
+    mailbox: new GroupCommunicator(shaped(sealed(mailbox, key), begin), traffic, timeoutMs),
   }
 }
 

@@ -16,6 +16,8 @@ export interface MpirunOptions extends MpirunFlags {
   /** Whether a process has connected (default: yes). Output is held back until then, because it may belong to a start-up error. */
   readonly hasStarted?: () => boolean
   readonly lifeline?: LifelineSpec
+  /** Whether Open MPI must carry the token, because no private way leads to the other hosts (default: false). */
+  readonly exportsToken?: boolean
   /** Called when a process has failed. The code is above 128 if a signal has ended it. */
   readonly onExit?: (index: number, code: number) => void
   /** Called when Open MPI reports a broken connection between two processes. It never repairs one. */
@@ -34,9 +36,11 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
     ...process.env,
     TUTTI_MPI_NODE: process.execPath,
     TUTTI_MPI_ENTRY: entry,
-    TUTTI_MPI_LIFELINE: JSON.stringify(lifeline),
+    TUTTI_MPI_LIFELINE: JSON.stringify({ ...lifeline, token: undefined }),
+    TUTTI_MPI_TOKEN: lifeline?.token,
   }
   const flags = [...mpirunFlags(options), ...placed(options), ...exported(env, extraArgs)]
+  if (options.exportsToken) flags.push('-x', 'TUTTI_MPI_TOKEN')
   const set = (parameter: string, seconds: number): void => {
     if (flags.includes(parameter)) flags[flags.indexOf(parameter) + 1] = String(seconds)
   }

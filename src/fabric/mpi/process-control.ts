@@ -23,7 +23,7 @@ import { ProcessHost } from '../launchers/process-host.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
 import { within } from '../within.ts'
 import { abandonStart } from './abandon-start.ts'
-import { connectToDriver } from './connect-to-driver.ts'
+import { connectToDriver } from './driver-link.ts'
 import type { JobFrame } from './job-frame.ts'
 
 const longestTimerMs = 2 ** 31 - 1

@@ -2,15 +2,15 @@
  * The entry point of every process that mpirun starts: `node process-entry.js --module <URL>`. The first process gets the job over its
  * lifeline and broadcasts it. The rank module is taken from the command line only, and its URL may be relative to the package.
  */
-import { deserialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import { packageUrl } from '../../base/files/package-url.ts'
 import { koffi } from '../../base/memory/koffi.ts'
 import { exitNow } from '../launchers/native-exit.ts'
 import { startThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
-import type { JobFrame } from './job-frame.ts'
+import { openJob } from './job-frame.ts'
 import { endDaemon } from './leftovers.ts'
+import { keepToThisHost } from './library-settings.ts'
 import type { LifelineSpec } from './lifelines.ts'
 import { controlRun, join } from './process-control.ts'
 import { shieldProcess, suspendAborts } from './shield.ts'
@@ -26,9 +26,10 @@ if (at < 0 || named === undefined) {
 }
 
 const moduleUrl = new URL(named, packageUrl()).href
-const workerData = JSON.parse(process.env['TUTTI_MPI_LIFELINE'] ?? '') as LifelineSpec
-// The variable contains the token, so programs that a worker starts must not inherit it.
-delete process.env['TUTTI_MPI_LIFELINE']
+const workerData: LifelineSpec = { ...JSON.parse(process.env['TUTTI_MPI_LIFELINE'] ?? ''), token: process.env['TUTTI_MPI_TOKEN'] }
+// Programs that a worker starts must not inherit the token.
+delete process.env['TUTTI_MPI_TOKEN']
+if (!workerData.hasHosts) keepToThisHost()
 shieldProcess()
 const leader = startThread()
 const driverLost = new AbortController()
@@ -75,7 +76,7 @@ async function runJob(moduleUrl: string, job: Uint8Array | undefined): Promise<v
   // If its daemon has already ended, Open MPI 5 starts a world of one process.
   if (joined.world.numProcesses < workerData.numProcesses) abandonStart()
   suspendAborts()
-  const spec = deserialize(joined.job) as JobFrame
+  const spec = await openJob(joined.job, workerData).catch((error: Error) => abandonStart(error.message))
   await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
     keepLeader: workerData.stays,
     keepThreads: workerData.stays,

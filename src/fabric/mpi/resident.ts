@@ -18,7 +18,8 @@ import { startThread } from '../launchers/resting-threads.ts'
 import { Run, worldSizeOf } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
-import { type JobFrame, jobFrame } from './job-frame.ts'
+import { jobBytes, type JobPlace, openJob } from './job-frame.ts'
+import { keepToThisHost } from './library-settings.ts'
 import { controlRun, join } from './process-control.ts'
 
 /** Time for the processes of a failed run to exit by themselves, in ms. */
@@ -51,6 +52,7 @@ export function unconnectedTasks(env: NodeJS.ProcessEnv = process.env): number {
  * @throws {TransportError} if MPI cannot be started.
  */
 export async function withResidentWorld<R>(script: () => Promise<R>, allowed: readonly URL[] = []): Promise<R> {
+  if (isOneHost()) keepToThisHost()
   const leader = startThread()
   const folders = [...allowed.map((url) => url.href), new URL('../../', import.meta.url).href]
   const rank = Number(process.env['OMPI_COMM_WORLD_RANK'] ?? process.env['PMIX_RANK'])
@@ -65,19 +67,27 @@ export async function withResidentWorld<R>(script: () => Promise<R>, allowed: re
   }
 }
 
-/** Runs jobs until an empty one arrives. All processes but the first do this. */
+/** Runs jobs until an empty place arrives. All processes but the first do this. */
 async function serve(leader: Worker, folders: readonly string[]): Promise<never> {
   for (;;) {
-    const { world, job: bytes } = await join(leader, undefined).catch((error: unknown) => {
-      process.stderr.write(`tutti: ${messageOf(error)}\n`)
-      return exitNow(1)
-    })
-    if (bytes.length === 0) break
-    const job = deserialize(bytes) as JobFrame
+    const { job: place } = await join(leader, undefined).catch(exitWith)
+    if (place.length === 0) break
+    const { world, job: bytes } = await join(leader, undefined).catch(exitWith)
+    const job = await openJob(bytes, deserialize(place)).catch(exitWith)
     await controlRun(leader, world, job, bytes, { keepLeader: true, exitOnFailure: true, folders })
   }
   await leave(leader)
   process.exit(0)
+}
+
+function exitWith(error: unknown): never {
+  process.stderr.write(`tutti: ${messageOf(error)}\n`)
+  return exitNow(1)
+}
+
+/** Whether mpirun or srun has started all processes on this host. */
+function isOneHost({ OMPI_COMM_WORLD_SIZE: size, OMPI_COMM_WORLD_LOCAL_SIZE: here, SLURM_STEP_NUM_NODES: nodes } = process.env): boolean {
+  return size === undefined ? nodes === '1' : size === here
 }
 
 /** The resident world, as the first process sees it. */
@@ -102,12 +112,15 @@ export class ResidentWorld {
       )
     }
     const run = new Run<Result>(options, worldSizeOf(options), numProcesses)
-    const server = await DriverServer.open(run, true, options.ports)
-    const job = jobFrame(options, { ranksPerProcess, numProcesses, port: server.port, token: server.token, addresses: ownAddresses(true) })
+    const hasHosts = !isOneHost()
+    const server = await DriverServer.open(run, hasHosts, options.ports)
+    const { port, token, key } = server
+    const place: JobPlace = { ranksPerProcess, numProcesses, port, token, addresses: ownAddresses(hasHosts), hasHosts }
     const forget = listenToSignals(options, run)
     try {
-      const joined = await join(this.#leader, serialize(job))
-      const own = controlRun(this.#leader, joined.world, job, joined.job, {
+      await join(this.#leader, serialize(place))
+      const joined = await join(this.#leader, jobBytes(options, place, key))
+      const own = controlRun(this.#leader, joined.world, await openJob(joined.job, place), joined.job, {
         keepLeader: true,
         exitOnFailure: false,
         folders: this.#folders,

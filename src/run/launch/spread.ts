@@ -137,7 +137,7 @@ export function spreadOf(options: SpreadOptions & { readonly data?: unknown }, s
 /** Warns of the options for other hosts if there are none. */
 export function warnOfUnusedAccess(options: WorkerOptions): void {
   const { fabric, hosts, hostsFrom, mpirunArgs } = options
-  const given = (['ports', 'kit'] as const).filter((name) => options[name] !== undefined)
+  const given = (['ports', 'kit', 'trustedNetwork'] as const).filter((name) => options[name] !== undefined)
   if (given.length === 0 || (hosts ?? hostsFrom) !== undefined || (usesMpi(fabric) && leavesThisHost(hosts, mpirunArgs))) return
   for (const name of given) warn(`${name} has no effect without hosts (name them, or leave the option out)`)
 }

@@ -51,6 +51,8 @@ export interface SpreadOptions {
   readonly ports?: string
   /** Send Node, tutti, Open MPI and oneDNN to hosts that lack them. @default true */
   readonly kit?: boolean
+  /** Do not encrypt the messages between workers, because only you can use their network. @default false */
+  readonly trustedNetwork?: boolean
   /**
    * Maximum memory of the run on each host. Give bytes, or a string such as `'2GB'`. Rows that do not fit are read from the disk in passes.
    * @default the free memory

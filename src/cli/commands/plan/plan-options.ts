@@ -20,7 +20,7 @@ const plannedRows = ['data', 'target', 'task', 'split', 'model', 'loss', 'rows']
 const plannedTraining = ['globalBatchSize', 'microBatches', 'intraOpThreads', 'driver', 'backend', 'precision'] as const
 
 /** The flags with which `tutti plan` measures real hosts. */
-export const plannedHosts = ['hosts', 'hostsFrom', 'threadsPerProcess', 'memory', 'ports', 'kit', 'mpirunArg'] as const
+export const plannedHosts = ['hosts', 'hostsFrom', 'threadsPerProcess', 'memory', 'ports', 'kit', 'trustedNetwork', 'mpirunArg'] as const
 
 /** The settings of `tutti plan`. */
 export type PlanSettings = Pick<

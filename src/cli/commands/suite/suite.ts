@@ -55,7 +55,7 @@ export const addSuite: AddCommand = (program, context) => {
 
 function addRun(suite: Command, context: CommandContext): void {
   const list = argument(parseList)
-  const { ports, kit } = sharedFlags.spreading
+  const { ports, kit, trustedNetwork } = sharedFlags.spreading
   const running = suite
     .command('run')
     .description('Runs the cases of a preset that have no result in the folder yet, and then writes the report.')
@@ -69,7 +69,7 @@ function addRun(suite: Command, context: CommandContext): void {
     .option('--retry-noisy', 'also repeat the runs during which the machine was busy or slow')
     .option('--minutes <n>', 'start no further run after this time', numberIn({ above: 0 }))
     .option('--hosts <a:8,b:8>', 'hosts for the classical systems on mpi, in the preset long', argument(parseHosts))
-  addOptions(running, tableOf('Options:', { ports, kit }))
+  addOptions(running, tableOf('Options:', { ports, kit, trustedNetwork }))
     .addOption(detachFlag())
     .option('--dry-run', 'list the runs that are missing, with their estimated time')
     .option('--json', 'print one JSON document: results.json, or the missing runs of --dry-run')
