@@ -108,7 +108,7 @@ function requireApplicable(name: string, value: string): void {
 }
 
 /** JDBC, node-postgres and asyncpg have the parameter `ssl` instead of `sslmode`. */
-const sslModes = new Map(Object.entries({ true: 'require', 1: 'require', 'no-verify': 'require', false: 'disable', 0: 'disable' }))
+const sslModes = new Map(Object.entries({ true: 'verify-full', 1: 'verify-full', 'no-verify': 'require', false: 'disable', 0: 'disable' }))
 
 function ofAddress({ hostname, port, pathname, username, password, searchParams }: URL): Given {
   const parts = { host: hostname.replaceAll(/^\[|\]$/g, ''), port, dbname: pathname.slice(1), user: username, password }
@@ -133,10 +133,14 @@ function ofService(service: string): Given {
 /** The files in `~/.postgresql/` that psql uses without a parameter. */
 const tlsFiles = { sslrootcert: 'root.crt', sslcrl: 'root.crl', sslcert: 'postgresql.crt', sslkey: 'postgresql.key' }
 
+const isOnThisMachine = ({ host = '' }: Settings): boolean =>
+  host.split(',').every((each) => /^(|\/.*|localhost|127(\.\d+){3}|::1)$/.test(each))
+
+/** Unlike psql, tutti checks the certificate of a remote server unless `sslmode` says otherwise. */
 function withTlsDefaults(given: Settings): Settings {
   const paths = Object.entries(tlsFiles).map(([name, file]) => [name, join(homedir(), '.postgresql', file)] as const)
   const settings: Settings = { ...withValues(paths.filter(([, path]) => existsSync(path))), ...given }
-  const { sslrootcert, sslmode = sslrootcert === 'system' ? 'verify-full' : 'prefer' } = settings
+  const { sslrootcert, sslmode = sslrootcert === 'system' || !isOnThisMachine(settings) ? 'verify-full' : 'prefer' } = settings
   if (sslrootcert === 'system' && sslmode !== 'verify-full')
     throw settingFault('sslmode', 'verify-full, because sslrootcert is system', sslmode)
   if (sslmode === 'verify-ca' && !sslrootcert) throw settingFault('sslmode', 'verify-full, or a file in sslrootcert', sslmode)

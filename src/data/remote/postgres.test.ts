@@ -29,3 +29,15 @@ it.each([
 it.each(['ann:1,2/secret@db/shop', 'ann:a@/secret@db/shop'])('does not take the password of %s for hosts', (rest) => {
   expect(() => portableSource(`postgres://${rest}`)).toThrow(/^(?!.*secret).*percent-encode/)
 })
+
+it.each([
+  ['db.example/shop', 'verify-full'],
+  ['localhost,db.example/shop', 'verify-full'],
+  ['127.0.0.1.example/shop', 'verify-full'],
+  ['localhost/shop?ssl=true', 'verify-full'],
+  ['db.example/shop?sslmode=prefer', 'prefer'],
+  ['127.0.0.1/shop', 'prefer'],
+  ['/shop?host=/run/db', 'prefer'],
+])('connects to %s with the mode %s', (rest, mode) => {
+  expect(settingsOf(`postgresql://${rest}`).sslmode).toBe(mode)
+})

@@ -55,12 +55,18 @@ const fixes: readonly (readonly [RegExp, string])[] = [
   [/require_auth|target_session_attrs/, 'name another server, or change that parameter'],
   [/^22/, 'check the values that the query computes or converts'],
   [/^(0A|25|42)/, 'give one query that only reads, such as select * from TABLE'],
-  [/not support SSL|pg_hba.*encryption/, 'check sslmode, and that the server admits this user and machine'],
+  [
+    /not support SSL|pg_hba.*encryption/,
+    'check sslmode, which is verify-full for another machine, and that the server admits this user and machine',
+  ],
   [/no channel binding/, 'it needs TLS, and a login with a password of the kind scram-sha-256'],
   [/^28.*certificate/, 'name your certificate and its key in sslcert and sslkey'],
   [/^28|asks for a password/, 'put the password into PGPASSWORD or ~/.pgpass'],
   [/^ENOENT.*open|^EACCES.*open|^ERR_OSSL/, 'check the files of sslrootcert, sslcert and sslkey'],
-  [/certificate|CERT/, 'check the name of the host, and give the certificate of its authority in sslrootcert or PGSSLROOTCERT'],
+  [
+    /certificate|CERT/,
+    'check the name of the host, and give the certificate of its authority in sslrootcert or PGSSLROOTCERT; sslmode=require checks nothing',
+  ],
 ]
 
 function faultOf(address: string, error: unknown): string {

@@ -24,6 +24,7 @@ export interface WorkerOptions {
   readonly mpirunArgs?: readonly string[]
   readonly ports?: string
   readonly kit?: boolean
+  readonly trustedNetwork?: boolean
   readonly memory?: number | string
   readonly timeoutMs?: number
 }
@@ -39,6 +40,7 @@ const known: Record<WorkerOptionName | 'memory', KnownOptions[string]> = {
   mpirunArgs: kinds.array,
   ports: kinds.text,
   kit: kinds.flag,
+  trustedNetwork: kinds.flag,
   memory: true,
   timeoutMs: kinds.positive,
 }
