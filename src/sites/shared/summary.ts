@@ -42,14 +42,15 @@ export function* summarise(
   eachValue((j, value) => counts[starts[j]! + (words[j] ? value : 0)]!++)
   yield counts
 
-  // The mean of a few persons would reveal them, so such a column counts as empty.
-  const seen = words.map(() => new Set<number>())
-  eachValue((j, _, row) => {
-    if (seen[j]!.size < leastCount) seen[j]!.add(persons?.[row] ?? row)
+  // A sum reveals the values of a few persons, even among many who have the usual one. So such a column counts as empty.
+  const tallies = words.map(() => new PersonTally(leastCount))
+  eachValue((j, value, row) => {
+    if (!words[j]) tallies[j]!.add(value, persons?.[row] ?? row)
   })
-  const numPersons = Int32Array.from(seen, ({ size }) => size)
+  const numPersons = Int32Array.from(tallies.flatMap((tally) => [tally.numPersons, tally.numUnusual]))
   yield numPersons
-  const sizes = words.map((each, j) => (each || numPersons[j]! < leastCount ? 0 : counts[starts[j]!]!))
+  const isSafe = (j: number): boolean => numPersons[2 * j]! >= leastCount && (numPersons[2 * j + 1] || leastCount) >= leastCount
+  const sizes = words.map((each, j) => (each || !isSafe(j) ? 0 : counts[starts[j]!]!))
   const means = new Float64Array(words.length)
   eachValue((j, value) => (means[j]! += sizes[j] ? value / sizes[j] : 0))
   yield means
@@ -71,4 +72,38 @@ export function* summarise(
     deviation: Math.sqrt(variances[j]!),
     ranges: ranges[j],
   }))
+}
+
+/** Counts the persons of a column at one site, but only up to `leastCount`. */
+class PersonTally {
+  readonly #most: number
+  /** Some persons for each value. */
+  readonly #byValue = new Map<number, Set<number>>()
+  /** Some persons with any value. */
+  readonly #all = new Set<number>()
+
+  constructor(leastCount: number) {
+    this.#most = leastCount
+  }
+
+  add(value: number, person: number): void {
+    // One of the values may be the usual one, so the others need enough persons without it.
+    if (this.#all.size >= 3 * this.#most && this.#byValue.size > this.#most + 1) return
+    const own = this.#byValue.getOrInsertComputed(value, () => new Set())
+    if (own.size >= this.#most) return
+    own.add(person)
+    this.#all.add(person)
+  }
+
+  get numPersons(): number {
+    return Math.min(this.#most, this.#all.size)
+  }
+
+  /** The persons who differ from the usual value. That is 0 or any value of `leastCount` persons, whichever leaves the fewest. */
+  get numUnusual(): number {
+    const entries = [...this.#byValue]
+    const common = entries.filter(([, own]) => own.size >= this.#most).map(([value]) => value)
+    const others = (usual: number): number => new Set(entries.flatMap(([value, own]) => (value === usual ? [] : [...own]))).size
+    return Math.min(this.#most, ...[0, ...common.slice(0, 2)].map(others))
+  }
 }
