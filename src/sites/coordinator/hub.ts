@@ -6,6 +6,7 @@ import { formatSeconds } from '../../base/text/format.ts'
 import type { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { calendarMs } from '../link/calendar.ts'
 import { type Broker, startBroker } from '../link/broker.ts'
+import { CountedNotes } from '../link/counted-notes.ts'
 import { decode, encode, limits } from '../link/codec.ts'
 import { Connection } from '../link/connection.ts'
 import { dial, logIn } from '../link/dial.ts'
@@ -45,6 +46,7 @@ export class Hub implements AsyncDisposable {
   readonly #keys: KeyPair
   readonly #topics: ReturnType<typeof topicsOf>
   readonly #note: (text: string) => void
+  readonly #refusals = new CountedNotes((text) => this.#note(text))
   readonly #peers = new Map<string, Peer>()
   readonly #lock: Disposable
   #group: GroupState
@@ -118,6 +120,7 @@ export class Hub implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#refusals[Symbol.dispose]()
     this.isClosed = true
     this.listener.onChange?.('')
     clearInterval(this.#timer)
@@ -130,7 +133,7 @@ export class Hub implements AsyncDisposable {
   async #connect(): Promise<void> {
     const { contact, listen, certificate } = this.#group
     const topics = this.#topics
-    const admits = (id: string, password: string): boolean => this.#admits(id, password)
+    const admits = (id: string, password: string) => this.#admits(id, password)
     if (listen !== undefined)
       this.#broker = await startBroker({
         ...listenAddress(listen),
@@ -183,10 +186,11 @@ export class Hub implements AsyncDisposable {
   }
 
   /** An invitation must not open the topics of a member. */
-  #admits(id: string, password: string): boolean {
+  #admits(id: string, password: string): string | undefined {
     const [login = '', secret] = password.split(' ')
     const member = this.#memberOf(id)
-    return member ? member.login === digestOf(login) : /^[\da-f]{24}$/.test(id) && this.#isInvited(secret)
+    if (member) return member.login === digestOf(login) ? id : undefined
+    return /^[\da-f]{24}$/.test(id) && this.#isInvited(secret) ? secret : undefined
   }
 
   #publish(id: string, packet: Buffer): void {
@@ -211,7 +215,7 @@ export class Hub implements AsyncDisposable {
     const session = [peer?.session, peer?.offered].find((each) => each?.owns(packet))
     if (!peer || !session) return
     const { message, refusal, isBroken } = session.receive(packet)
-    const refuse = (error: Error): void => this.#note(`${error.message} (from ${this.#memberOf(id)?.name ?? 'an unknown site'})`)
+    const refuse = (error: Error): void => this.#refusals.add(`${error.message} (from ${this.#memberOf(id)?.name ?? 'an unknown site'})`)
     if (refusal) refuse(refusal)
     if (isBroken) this.#reset(id)
     if (!message) return
@@ -243,7 +247,7 @@ export class Hub implements AsyncDisposable {
     const refusal = member ? undefined : this.#refusalOf(hello)
     if (refusal !== undefined) {
       this.#peers.delete(id)
-      this.#note(`a site that calls itself ${hello.name} is refused, because ${refusal}`)
+      this.#refusals.add(`a site that calls itself ${hello.name} is refused, because ${refusal}`)
       return session!.send(encode({ type: 'refused', reason: refusal }))
     }
     this.#peers.set(id, { session, hello, problem: problemOf(hello) })

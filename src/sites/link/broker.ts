@@ -13,6 +13,10 @@ import { resetPacket } from './session.ts'
 
 /** The login of a site needs far fewer bytes. */
 const mostBytesBeforeLogin = 4096
+/** A site needs one connection, but the broker may not have noticed yet that its earlier ones are lost. */
+const mostConnections = 4
+/** The topic and the header of MQTT. */
+const mostHeadBytes = 1024
 
 export interface BrokerOptions {
   readonly host: string | undefined
@@ -21,28 +25,13 @@ export interface BrokerOptions {
   readonly certificate: string
   readonly key: string
   readonly topics: ReturnType<typeof topicsOf>
-  /** Checks the login of a site. */
-  admits(id: string, password: string): boolean
+  /** Checks the login of a site. @returns the name of its membership or invitation, or undefined if it has none */
+  admits(id: string, password: string): string | undefined
 }
 
 export interface Broker extends AsyncDisposable {
   /** The coordinator's own connection. It needs no socket and no login. */
   readonly stream: Duplex
-}
-
-/**
- * aedes expects `read()` to return all buffered bytes, and otherwise waits forever for the rest of a packet. Since Node 26, `read()`
- * returns only one chunk.
- */
-function readingAll(connection: Duplex): Duplex {
-  const read = connection.read.bind(connection)
-  connection.read = (size?: number | null): unknown => {
-    if (typeof size === 'number') return read(size)
-    const chunks: Buffer[] = []
-    for (let chunk = read(); chunk !== null; chunk = read()) chunks.push(chunk)
-    return chunks.length > 1 ? Buffer.concat(chunks) : (chunks[0] ?? null)
-  }
-  return connection
 }
 
 /** Resolves when the sites have received all packets, and have closed their connections. */
@@ -58,11 +47,14 @@ export async function startBroker({ host, port, certificate, key, topics, admits
   const [stream, own] = duplexPair()
   // Unlike a socket, one end of a pair does not notice that the other is destroyed.
   own.on('close', () => stream.destroy())
-  const known = new WeakSet<object>([own])
+  /** The membership or invitation of each open connection. */
+  const known = new Map<object, string>([[own, '']])
   const broker = await Aedes.createBroker({
     maxClientsIdLength: 64,
+    maximumPacketSize: mostFrameBytes + mostHeadBytes,
     authenticate({ id, conn }, _, password, done) {
-      if (conn !== own && admits(id, String(password))) known.add(conn)
+      const holder = conn === own || conn.destroyed ? undefined : admits(id, String(password))
+      if (holder !== undefined && [...known.values()].filter((each) => each === holder).length < mostConnections) known.set(conn, holder)
       done(null, known.has(conn))
     },
     authorizePublish(client, { topic, qos, retain, payload }, done) {
@@ -76,13 +68,13 @@ export async function startBroker({ host, port, certificate, key, topics, admits
   const server = createServer({ cert: certificate, key }, (_, response) => response.end('tutti group\n'))
   const sockets = new WebSocketServer({ server, maxPayload: mostFrameBytes, perMessageDeflate: false }).on('error', () => {})
   sockets.on('connection', (webSocket, request) => {
-    const connection = streamOf(webSocket)
+    const connection = streamOf(webSocket).on('close', () => known.delete(connection))
     let bytes = 0
     webSocket.on('message', (message: Buffer) => {
       bytes += message.length
       if (bytes > mostBytesBeforeLogin && !known.has(connection)) connection.destroy()
     })
-    broker.handle(readingAll(connection), request)
+    broker.handle(connection, request)
   })
   async function close(): Promise<void> {
     server.close()
@@ -96,6 +88,6 @@ export async function startBroker({ host, port, certificate, key, topics, admits
     const why = { EACCES: 'only root may open a port below 1024', EADDRINUSE: 'another program uses it' }[code ?? ''] ?? code
     throw new TransportError(`group: cannot listen on port ${port} — ${why} (set listen in group.json to another port, and forward to it)`)
   })
-  broker.handle(readingAll(own))
+  broker.handle(own)
   return { stream, [Symbol.asyncDispose]: close }
 }

@@ -5,6 +5,7 @@ import { CheckpointError, ConfigError, DivergedError, errorToJSON, MemoryError, 
 import { shownText } from '../../base/text/fault-text.ts'
 import { joinWords } from '../../base/text/format.ts'
 import { isLocked, lockFolder } from '../../engine/records/folder-lock.ts'
+import { CountedNotes } from '../link/counted-notes.ts'
 import { calendarMs, dayMs } from '../link/calendar.ts'
 import { asText, fingerprintOf, type Member, parseFingerprint } from '../link/identity.ts'
 import type { FromCoordinator, FromSite, OfType } from '../link/messages.ts'
@@ -59,6 +60,9 @@ export async function serveSite(dir: string, options: ServeOptions): Promise<voi
 export const aborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener('abort', () => resolve())))
 
+/** A note may quote the names in a request. */
+const mostNoteLength = 4000
+
 class SiteServer implements AsyncDisposable {
   readonly line: Line
   readonly #dir: string
@@ -70,6 +74,7 @@ class SiteServer implements AsyncDisposable {
   #onFinished: (() => void) | undefined
   #table: OwnTable | undefined
   #lastProblem = ''
+  readonly #refusals = new CountedNotes((text) => this.#note(text))
 
   constructor(dir: string, site: SiteState, options: ServeOptions) {
     this.#dir = dir
@@ -85,16 +90,18 @@ class SiteServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#attempt?.end()
     await Promise.all([this.#idle, this.line[Symbol.asyncDispose]()])
+    this.#refusals[Symbol.dispose]()
   }
 
-  #note(text: string, more?: Partial<LogEntry>): void {
+  #note(whole: string, more?: Partial<LogEntry>): void {
+    const text = whole.slice(0, mostNoteLength)
     this.#options.note(shownText(text))
     appendLog(this.#dir, { text, ...more })
   }
 
   #problem(error: TuttiError): void {
     if (error.details['stage'] === 'login') throw error
-    if (error instanceof ProtocolError) return this.#note(error.message)
+    if (error instanceof ProtocolError) return this.#refusals.add(error.message)
     const usual = error.details['stage'] === 'address' ? 'this is normal between jobs, and ' : ''
     if (error.message !== this.#lastProblem) this.#options.note(`${error.message}; ${usual}the site keeps trying`)
     this.#lastProblem = error.message
@@ -136,9 +143,10 @@ class SiteServer implements AsyncDisposable {
     attempt.signal.throwIfAborted()
     const { members, request, step } = attempt.start
     const { name, contact, trusted } = this.#site
-    this.#note(`request: ${requestText(request)}${step > 0 ? `, from step ${step}` : ''}`, requestEntry(attempt.start))
     const rank = members.findIndex((each) => each.name === name && each.key === asText(this.line.keys.publicKey))
     const isTrusted = rank >= 0 && fingerprintOf(contact.coordinator, members) === trusted
+    // Only a trusted group may add its whole request to the log.
+    this.#note(`request: ${requestText(request)}${step > 0 ? `, from step ${step}` : ''}`, isTrusted ? requestEntry(attempt.start) : {})
     refuseUnless(isTrusted, 'it trusts another fingerprint (its owner must run tutti site run --trust with the one of tutti group show)')
     const rules = readRules(this.#dir)
     refuseUnless(members.length >= rules.leastSites, `it takes part only among at least ${rules.leastSites} sites`)
