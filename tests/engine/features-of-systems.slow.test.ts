@@ -6,7 +6,7 @@ import { systems } from '../../dist/systems/index.js'
 import { features, networkFor, refusedFile, spreadSystems, trainWith } from '../../scripts/features.mjs'
 import { distance } from '../systems/small-run.ts'
 import { resolveOptions } from '../../dist/systems/define.js'
-import { slowSample } from '../slow.ts'
+import { release, slowSample } from '../slow.ts'
 
 const taken = new Set<string>()
 /** The runs on one worker, which many systems are compared with. */
@@ -44,7 +44,7 @@ it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) =>
   },
 )
 
-it('features.json lists exactly the rejected features', () => {
+it('features.json lists exactly the rejected features', release, () => {
   const refused = spreadSystems.map(({ id }) => [id, Object.keys(features).filter((feature) => !taken.has(`${id} ${feature}`))])
   expect(JSON.parse(readFileSync(refusedFile, 'utf8'))).toEqual(Object.fromEntries(refused))
 })

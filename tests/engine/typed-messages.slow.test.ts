@@ -8,7 +8,6 @@ import { describe, expect, it } from 'vitest'
 import { fit as learn } from '../../dist/index.js'
 import { dist, hasMpi } from '../contracts/built.ts'
 import { leaves, masked, secret, tabled, typed, resultOf, wordCount } from './message-systems.ts'
-import { slowSample } from '../slow.ts'
 import { defineMessages, defineRecord, type Site } from 'tutti/systems'
 import { joinSecret, splitSecret } from '../../src/engine/privacy/secret-shares.ts'
 import { Unrolls } from '../../src/systems/reinforcement/parts/replay/unrolls.ts'
@@ -52,7 +51,7 @@ describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as
     expect(resultOf(await learn({ system: secret, fabric, workers: 3 }))).toEqual([expected, expected, expected])
   })
 
-  it('a masked sum leaves out a client that drops out', slowSample(0), async () => {
+  it('a masked sum leaves out a client that drops out', async () => {
     expect(resultOf(await learn({ system: masked, systemOptions: { leave: 1 }, fabric, workers: 4 }))).toEqual([
       { sum: [1100, -2, 0, 0], clients: [2, 3] },
       { sum: [1110, -3, 0, 0], clients: [1, 2, 3] },

@@ -15,7 +15,7 @@ import { resolveSource } from './resolve-source.ts'
 import { split } from '../rows/split.ts'
 import { standardise } from '../standardise.ts'
 import { take } from '../rows/take.ts'
-import { release, slowSample } from '../../../tests/slow.ts'
+import { release, releaseUnless } from '../../../tests/slow.ts'
 
 // The tests write to a temporary cache. The user's cache is added as a data folder, so that its datasets are still found.
 const ownCache = tempFolder('cache')
@@ -81,16 +81,20 @@ describe.each(fileIds)('%s', (id) => {
   })
 
   // These two take seconds to load, and other corpora have the same reader.
-  it.skipIf(!found[id] || ['imdb', 'ohsumed-counts'].includes(id))('resolveSource loads the same rows again', slowSample(0), async () => {
-    const rows = Math.min(100, registry[id].rows)
-    const dataset = await load(id, { rows })
-    const again = await resolveSource(structuredClone(dataset.source!))
-    expect(again.hash).toBe(dataset.hash)
-    expect(again.rows).toBe(rows)
-    if (!dataset.test) return
-    const test = await resolveSource(structuredClone(dataset.test.source!))
-    expect(test.hash).toBe(dataset.test.hash)
-  })
+  it.skipIf(!found[id] || ['imdb', 'ohsumed-counts'].includes(id))(
+    'resolveSource loads the same rows again',
+    releaseUnless(id === 'waveform'),
+    async () => {
+      const rows = Math.min(100, registry[id].rows)
+      const dataset = await load(id, { rows })
+      const again = await resolveSource(structuredClone(dataset.source!))
+      expect(again.hash).toBe(dataset.hash)
+      expect(again.rows).toBe(rows)
+      if (!dataset.test) return
+      const test = await resolveSource(structuredClone(dataset.test.source!))
+      expect(test.hash).toBe(dataset.test.hash)
+    },
+  )
 })
 
 describe('known contents', () => {

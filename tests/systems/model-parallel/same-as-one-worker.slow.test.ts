@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim } from '../../../dist/index.js'
 import { distance, run, sameBits } from '../small-run.ts'
-import { slowSample } from '../../slow.ts'
+import { release, slowSample } from '../../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const model = nn.mlp([21, 32, 16, 3])
@@ -78,7 +78,7 @@ describe.each([
     expect(distance(await run({ ...onImages, system, fabric, workers, systemOptions }), await serial)).toBeLessThan(1e-5)
   })
 
-  it('resumes as bsp', slowSample(0), async () => {
+  it('resumes as bsp', release, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-spread-'))
     await run({ ...onImages, system, workers, systemOptions, until: { steps: 12 }, out })
     const on = await run({ ...onImages, system: 'bsp', workers: 2, out, resume: out })

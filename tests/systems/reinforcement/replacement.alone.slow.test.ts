@@ -38,14 +38,13 @@ async function expectReplaced(spec: Spec, cause: string, failures = 1): Promise<
   }
 }
 
-describe.each(['virtual', 'threads'] as const)('on %s', (fabric) => {
+describe.each(['virtual', 'threads'] as const)('on %s', releaseExcept(0), (fabric) => {
   it.each([5, 6])('an actor that is killed at its operation %i loses at most one unroll', slowSample(0), (operations) =>
     expectReplaced({ fabric, faults: [fault('crash', operations)] }, fabric === 'virtual' ? 'injected crash' : 'thread ended early'),
   )
 
-  it('an actor that throws in the middle of a message is replaced twice, and its unanswered unrolls arrive', slowSample(0), () =>
-    expectReplaced({ fabric, systemOptions: { way: 'half-throw', lives: 3, ahead: 3 } }, 'the simulator broke', 2),
-  )
+  it('an actor that throws in the middle of a message is replaced twice, and its unanswered unrolls arrive', () =>
+    expectReplaced({ fabric, systemOptions: { way: 'half-throw', lives: 3, ahead: 3 } }, 'the simulator broke', 2))
 
   it('an actor that is killed before it has met the others is replaced', async () => {
     const { summary } = await count({ fabric, faults: [fault('crash', 0)] })

@@ -124,10 +124,10 @@ describe.each([
   ['rl-impala', 'cliff-walk', { learners: 3 }, 1],
   ['rl-seed', 'cliff-walk', { servers: 2, batch: 3 }, 1],
   ['rl-seed', 'memory-chain', { servers: 2, learner: 'r2d2' }, 2],
-])('%s on %s with %j', (system, environment, options, irreplaceable) => {
+])('%s on %s with %j', slowSample(0), (system, environment, options, irreplaceable) => {
   const crash = (rank: number) => ({ rank, kind: 'crash', afterOperations: 8 }) as const
 
-  it('learns although two workers are replaced', slowSample(0), async () => {
+  it('learns although two workers are replaced', async () => {
     const more = {
       environment,
       faults: [crash(4), crash(6)],
@@ -140,7 +140,7 @@ describe.each([
     expect(summary.replaced).toHaveLength(2)
   })
 
-  it('restarts after the loss of another role, and resumes with fewer actors', slowSample(0), async () => {
+  it('restarts after the loss of another role, and resumes with fewer actors', async () => {
     const out = join(folder, `${system}-${environment}`)
     const first = await learn(system, 7, 2000, options, { environment, out, faults: [crash(irreplaceable)], restarts: 1 })
     const resumed = await learn(system, 6, 5000, options, { environment, out, resume: out })

@@ -60,7 +60,7 @@ describe.each([
   ['automl-sha', { candidates: 18 }, 26],
   ['automl-tpe', { candidates: 30 }, 30],
   ['automl-gp', { candidates: 30 }, 30],
-] as const)('%s', { timeout: 120_000 }, (system, systemOptions, count) => {
+] as const)('%s', { ...slowSample(0, 3), timeout: 120_000 }, (system, systemOptions, count) => {
   const spec = { system, systemOptions }
   const out = tempFolder('search')
   const isAdaptive = system === 'automl-tpe' || system === 'automl-gp'
@@ -80,7 +80,7 @@ describe.each([
     else expect(run.state['scores']).toEqual(one.run.state['scores'])
   })
 
-  it('keeps the finished trials of an interrupted run, and continues with the same decisions', slowSample(0), async () => {
+  it('keeps the finished trials of an interrupted run, and continues with the same decisions', async () => {
     const stop = new AbortController()
     const half = await search({ ...spec, out }, { signal: stop.signal, onEvent: ({ type }) => void (type === 'step' && stop.abort()) })
     expect(half.run.summary.status).toBe('interrupted')

@@ -7,7 +7,6 @@ import { data, type Dataset, fit as fitted, type FitRun, type FitSpec } from '..
 import { GradientBoostingRegressor, HistGradientBoostingClassifier } from '../../../dist/index.js'
 import { boostedTreesFrom } from '../../../dist/systems/trees/parts/boosted-trees.js'
 import { u } from '../../../dist/base/rng.js'
-import { slowSample } from '../../slow.ts'
 import { bytesExcept } from '../traffic.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-gbt-'))
@@ -87,7 +86,7 @@ it('splits by weak features too if each split may use only one', async () => {
 })
 
 describe.each(cases)('%s', (_, rowsOf, options, spec = {}) => {
-  it('give the trees of one worker by rows, by columns, and if all features are elected', slowSample(0), async () => {
+  it('give the trees of one worker by rows, by columns, and if all features are elected', async () => {
     const rows = rowsOf()
     const { state } = await learn(rows, options, { ...spec, workers: 1 })
     for (const [workers, copies] of [
