@@ -48,7 +48,8 @@ export class ClusterRun {
   /** @param flags - Separated by spaces. With `--standby` alone, the command watches the shared folder */
   constructor(hosts: SimulatedHosts, flags: string, { driver = 0, isShared = false } = {}) {
     const out = join(isShared ? hosts.shared : hosts.local, 'run')
-    const args = flags === '--standby' ? [flags, out] : [...flags.split(' '), '--fabric', 'mpi', ...hosts.flags, '--out', out]
+    const args =
+      flags === '--standby' ? [flags, out, ...hosts.flags] : [...flags.split(' '), '--fabric', 'mpi', ...hosts.flags, '--out', out]
     this.#hosts = hosts
     this.dir = isShared ? out : hosts.localOf(driver, 'run')
     this.command = startCommand(['run', ...args], undefined, (...words) => hosts.command(driver, ...shortWaits, ...yielding, ...words))

@@ -28,7 +28,7 @@ describe.skipIf(!canHaveHosts)('hosts with separate folders', { timeout: 180_000
   it('saves and restores the state of each rank, and the best parameters', async () => {
     const flags = '--system topk --keep-best --schedule constant'
     await start(`${flags} --out parts --steps 20`)
-    await run('--resume parts --steps 40')
+    await run('--resume parts --steps 40', ...hosts.flags)
     await start(`${flags} --out whole --steps 40`)
     expect(stateOf('parts')).toEqual(stateOf('whole'))
     expect(readdirSync(checkpointOf('parts'))).toEqual([
@@ -45,7 +45,7 @@ describe.skipIf(!canHaveHosts)('hosts with separate folders', { timeout: 180_000
     const fill =
       'cp -r checkpoint kept; mount -t tmpfs -o size=4m none checkpoint; cp kept/* checkpoint; cat /dev/zero > checkpoint/filler || true'
     await onDriver('sh', '-ec', `cd full; ${fill}`)
-    const { stderr } = await run('--resume full --steps 40')
+    const { stderr } = await run('--resume full --steps 40', ...hosts.flags)
     expect(stderr).toContain('expected room on the disk, got ENOSPC')
     expect((await onDriver('ls', 'full/checkpoint')).stdout).toBe('filler\nlatest.json\nstep-20.safetensors\n')
   })
@@ -62,7 +62,7 @@ describe.skipIf(!canHaveHosts)('hosts with separate folders', { timeout: 180_000
     expect(Math.max(...steps)).toBeGreaterThanOrEqual(lastStep())
     // The driver has no checkpoint of its own, so this fails without the files of the other host.
     expect(existsSync(join(checkpointOf('lost'), 'latest.json'))).toBe(false)
-    await run(`--resume lost --steps ${Math.max(...steps) + 1}`)
+    await run(`--resume lost --steps ${Math.max(...steps) + 1}`, ...hosts.flags)
     expect(existsSync(hosts.localOf(1, 'lost'))).toBe(false)
   })
 })

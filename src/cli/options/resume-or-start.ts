@@ -5,6 +5,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { readText } from '../../base/memory/machine.ts'
 import { readFitState } from '../../estimators/workflow/fit-state.ts'
+import { requireNamedCode, unnamedCode } from '../../run/user-code/named-code.ts'
 import { type FolderFlags, settingsFile } from '../files/record-folder.ts'
 import { type Settings, spreadOf } from './run-options.ts'
 
@@ -24,7 +25,11 @@ export async function withResumeFlag<Flags extends Settings & FolderFlags>(flags
   if (dir === undefined)
     throw new ConfigError('--resume-or-start: there is no folder — expected --out, too (name the same folder in every start)')
   const saved = objectIn(readText(join(dir, settingsFile)) ?? '') ?? readFitState(dir)?.flags
-  const spread = spreadOf({ ...saved, ...flags })
+  const settings = { ...saved, ...flags }
+  // A configuration file may name the code, too. The command checks that after it has read the file.
+  if (!('config' in flags)) requireNamedCode('resume', settings, flags)
+  const { mpirunArg, hostsFrom } = unnamedCode(settings, flags).length > 0 ? flags : settings
+  const spread = spreadOf({ ...settings, mpirunArg, hostsFrom })
   if (!mayStart) {
     await (await import('../../run/launch/recover-checkpoint.ts')).recoverCheckpoint({ ...spread, resume })
     return flags

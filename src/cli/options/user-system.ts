@@ -1,10 +1,5 @@
-import { isModuleFile } from '../../base/files/module-file.ts'
+import { isSystemFile } from '../../run/user-code/named-code.ts'
 import type { AnySystem } from '../../systems/define.ts'
-
-/** Whether `--system` is a file name instead of an id. */
-export function isSystemFile(text: string): boolean {
-  return isModuleFile(text) || text.startsWith('.') || text.startsWith('/')
-}
 
 /** Finds a system by id, or loads it from the user's file. @throws {ConfigError} if there is none */
 export async function systemNamed(text: string): Promise<AnySystem> {

@@ -7,6 +7,7 @@ import { objectIn } from '../../base/files/object-in.ts'
 import { bookmarkName } from '../../systems/streams/parts/live-rows.ts'
 import { openTensors, readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { upgraded } from '../../stored/format.ts'
+import { requireNamedCode } from '../user-code/named-code.ts'
 import { bookmarkFormat } from '../../stored/stream.ts'
 import type { Undelivered } from './outbox.ts'
 import type { TextPlace } from './rows/piece-reader.ts'
@@ -65,6 +66,8 @@ export function resumedSpec(given: StreamSpec, { spec: saved }: Bookmark): Strea
   const changed = fixed.find((name) => given[name] !== undefined && JSON.stringify(given[name]) !== JSON.stringify(saved[name]))
   if (changed)
     throw new ConfigError(`resume: ${changed} differs from the first part — expected the same value (leave it out, or start a new stream)`)
+  const { hostsFrom = saved.hostsFrom, mpirunArgs = saved.mpirunArgs } = given
+  requireNamedCode('resume', { hostsFrom, mpirunArgs }, given)
   const { follow, queue, query, output, format, ...always } = saved
   const { source } = given
   const isFile = typeof source === 'string' && resolve(source) === saved.source

@@ -34,7 +34,7 @@ it('stops at the return that solves a custom environment, and survives a picture
   const command = startCommand(['run', '--environment', './coin.mjs', '--fabric', 'virtual', '--out', out], folder)
   expect(await command.ended).toBe(0)
   expect(command.stderr()).toContain('agent.svg was not written: no pen')
-  expect(await resultOf('run', '--resume', out)).toMatchObject({ steps: 0, target: 1, finalMetric: 1 })
+  expect(await resultOf('run', '--resume', out, '--environment', file)).toMatchObject({ steps: 0, target: 1, finalMetric: 1 })
   expect(await resultOf('play', out, '--environment', file)).toMatchObject({ mean: 1 })
 })
 

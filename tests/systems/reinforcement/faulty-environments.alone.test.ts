@@ -39,13 +39,14 @@ it('resumes with a note after a repair, unless the actions have changed', slow, 
   const bug = "step() { if (++calls === 2500) throw new Error('a rare bug'); return 1 }"
   const failed = await tutti(...runOf('repaired', bug, '--steps', '3000', '--checkpoint-every-seconds', '0'))
   expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/a rare bug.*--resume/) })
-  coin('repaired', '', 3)
-  expect(await runCommand(['run', '--resume', out])).toMatchObject({
+  const resume = ['run', '--resume', out, '--environment', coin('repaired', '', 3)]
+  expect(failed.stderr).toContain(resume.join(' '))
+  expect(await runCommand(resume)).toMatchObject({
     exitCode: 2,
     stderr: expect.stringMatching(/2 discrete.* 3 discrete/),
   })
   coin('repaired', '')
-  expect(await runCommand(['run', '--resume', out])).toMatchObject({
+  expect(await runCommand(resume)).toMatchObject({
     exitCode: 0,
     stderr: expect.stringMatching(/environment has changed/),
   })
@@ -70,7 +71,10 @@ it("exits with 1 if a user's system fails with any code, and resumes with a note
   const failed = await runCommand(['run', '--system', file, ...flags, '--out', out])
   expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/a rare bug.*--resume/) })
   write('')
-  expect(await runCommand(['run', '--resume', out])).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/system has changed/) })
+  expect(await runCommand(['run', '--resume', out, '--system', file])).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/system has changed/),
+  })
   expect(readRun(out).summary).toMatchObject({ steps: 6, resumedAt: 4 })
 })
 

@@ -11,7 +11,7 @@ import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes, reworded } from '../../terminal/failure.ts'
 import { type FolderFlags, requireFreeComparisonFolder } from '../../files/record-folder.ts'
 import { type CompareSettings, compareOptions } from '../../options/compare-options.ts'
-import { requireNamedModule } from '../../options/named-module.ts'
+import { requireNamedCode } from '../../../run/user-code/named-code.ts'
 import { addOptions, settingsOf, settingsOver } from '../../options/run-options.ts'
 import { formatFlag } from './format-flag.ts'
 import { extendedComparison, extendedHistory, rememberComparison } from './saved-comparison.ts'
@@ -64,7 +64,7 @@ async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: 
   const fromFile = flags.config === undefined ? {} : await readSettings(flags.config, compareOptions, output)
   const given: CompareSettings = settingsOver(settingsOver({}, fromFile), settingsOf(flags, compareOptions))
   const settings = flags.resume === undefined ? given : extendedComparison(flags.resume, given)
-  for (const option of ['environment', 'workloads']) requireNamedModule(option, settings, [given])
+  requireNamedCode('resume', settings, given)
   const out = flags.resume ?? flags.out ?? api.defaultRunFolder('compare', new Date())
   output.watcher?.onFolder(out, settings)
   using stop = interrupts()

@@ -11,7 +11,7 @@ import { headOf, upgraded } from '../../../stored/format.ts'
 import { notResumable, settingsText } from '../../files/record-folder.ts'
 import { type CompareSettings, parseSystem } from '../../options/compare-options.ts'
 import { settingsOver } from '../../options/run-options.ts'
-import { isSystemFile } from '../../options/user-system.ts'
+import { isSystemFile } from '../../../run/user-code/named-code.ts'
 
 const file = 'comparison.json'
 

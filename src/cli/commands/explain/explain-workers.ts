@@ -11,6 +11,7 @@ import { label } from '../../../estimators/explain/effect-text.ts'
 import { repeatFit } from '../../../estimators/workflow/repeat-fit.ts'
 import { ownersOfFit, ownersOfRun, planContributions, refuse, requireSplittable } from '../../../experiments/worker-contributions.ts'
 import { hasGivenHash } from '../../../run/launch/same-rows.ts'
+import { requireNamedCode } from '../../../run/user-code/named-code.ts'
 import { settingsFile } from '../../files/record-folder.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
@@ -85,7 +86,9 @@ async function openOwners(dir: string, { flags, output, signal }: Asked) {
   const record = readRun(dir)
   const settings = fit ? (settingsOf(fit.flags, shared) as RunSettings) : recallSettings(dir)
   const { workers, seed, options: recorded } = record.config
-  const system = await systemNamed((fit?.flags ?? settings).system ?? record.config.system)
+  const named = (fit?.flags ?? settings).system ?? record.config.system
+  requireNamedCode('explain', { system: named, model: settings.model }, flags)
+  const system = await systemNamed(named)
   const { fabric = system.fabrics.includes('virtual') ? 'virtual' : 'threads' } = flags
   requireSplittable(record, system)
   if (fit) {

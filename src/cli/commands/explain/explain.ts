@@ -16,6 +16,8 @@ export interface ExplainFlags extends FileReading {
   readonly output?: string
   readonly by?: 'worker'
   readonly trainings?: number
+  readonly system?: string
+  readonly model?: string
   readonly class?: string
   readonly background?: string
   readonly method?: Method
@@ -35,7 +37,7 @@ Examples:
   tutti explain pipeline.onnx new-people.csv --background people.csv -o why.svg`
 
 const count = argument(parseCount)
-const flagsOfBy = ['--by', '--trainings', '--fabric', '--output', '--exact', '--json']
+const flagsOfBy = ['--by', '--trainings', '--system', '--model', '--fabric', '--output', '--exact', '--json']
 
 /** `tutti explain` explains the predictions for the rows of a file, or the whole model. */
 export const addExplain: AddCommand = (program, context) => {
@@ -57,6 +59,8 @@ export const addExplain: AddCommand = (program, context) => {
     )
     .option('--by <worker>', 'split the score of a run among its clients or workers, by training again', argument(parseOneOf(['worker'])))
     .option('--trainings <n>', 'with --by: maximum number of trainings (default: 64, or as many as the workers need)', count)
+    .option('--system <file>', 'with --by: the file of your own system, which the run has used')
+    .option('--model <file>', 'with --by: the file of your own model, which the run has used')
     .option('--class <name>', 'the class to explain (default: the second of two classes, or else the predicted class)')
     .addOption(pathOption('table', '--background <file>', 'rows to compare with (default: the sample of training rows in the run folder)'))
     .option(
@@ -85,7 +89,8 @@ export const addExplain: AddCommand = (program, context) => {
       const typed = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
       const foreign = file ?? typed.find(({ long }) => !flagsOfBy.includes(long!))?.long
       if (flags.by && foreign) throw new ConfigError(`explain: --by worker does not use ${foreign} — expected only ${flagsOfBy.join(', ')}`)
-      if (flags.trainings && !flags.by) throw new ConfigError('explain: --trainings has no effect (add --by worker)')
+      const needless = (['trainings', 'system', 'model'] as const).find((name) => flags[name] !== undefined && !flags.by)
+      if (needless) throw new ConfigError(`explain: --${needless} has no effect (add --by worker)`)
       // This module is imported late, so that `--help` is fast.
       const { runExplain } = await import('./run-explain.ts')
       await runExplain(from, file, flags, context).catch((error: unknown) =>

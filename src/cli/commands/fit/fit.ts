@@ -6,6 +6,7 @@ import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { lacking } from '../../files/record-folder.ts'
 import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
+import { requireNamedCode } from '../../../run/user-code/named-code.ts'
 import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
 import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group-flags.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
@@ -187,7 +188,9 @@ function flagsOf(flags: FitFlags, command: Command): FitFlags {
     )
   const { fault: _, precision, ...others } = saved
   const earlier = flags.device === 'cpu' ? others : { ...others, ...present({ precision }) }
-  return { ...earlier, ...Object.fromEntries(typed), resume } as FitFlags
+  const resumed = { ...earlier, ...Object.fromEntries(typed), resume } as FitFlags
+  requireNamedCode('resume', resumed, flags)
+  return resumed
 }
 
 /** @throws {CheckpointError} unless the folder has an unfinished fit of this command */

@@ -41,12 +41,12 @@ import {
   spreadOf,
 } from '../../options/run-options.ts'
 import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
-import { requireNamedModule } from '../../options/named-module.ts'
+import { requireNamedCode } from '../../../run/user-code/named-code.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
-import { hasSettings, recallSettings, rememberSettings } from './saved-settings.ts'
+import { hasSettings, recallSettings, rememberSettings, resumeCommand } from './saved-settings.ts'
 import { withWhatIsSaved } from './what-is-saved.ts'
 import { runStandby } from './standby.ts'
 import { usesMpi } from '../../../fabric/launch.ts'
@@ -238,7 +238,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined
   if (advice !== undefined) output.note(advice)
   if (isUnrecorded) {
-    output.note(`free some disk space, then complete the record with: tutti run --resume ${dir}`)
+    output.note(`free some disk space, then complete the record with: ${resumeCommand(dir)}`)
     endWith(exitCodes.failed)
   }
   noteInterrupt(record, dir, context)
@@ -251,7 +251,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
 
 function noteInterrupt({ summary }: RunRecord, dir: string, { output, endWith }: CommandContext): void {
   if (summary.status !== 'interrupted') return
-  output.note(`interrupted at step ${summary.steps}; resume with: tutti run --resume ${dir}`)
+  output.note(`interrupted at step ${summary.steps}; resume with: ${resumeCommand(dir)}`)
   endWith(exitCodes.interrupted)
 }
 
@@ -300,7 +300,7 @@ async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSetti
   const merged = { ...given.reduce<RunSettings>(settingsOver, resumed), ...present({ group: flags.group, epsilon: flags.epsilon }) }
   // A repeated command keeps the system that its first start has chosen.
   const settings = flags.resumeOrStart && merged.system === automatic ? { ...merged, system: resumed.system ?? automatic } : merged
-  for (const option of ['environment', 'workload'] as const) requireNamedModule(option, settings, given)
+  requireNamedCode('resume', settings, ...given)
   const { system, workload, data, environment } = settings
   if (system === undefined && workload === undefined && data === undefined && environment === undefined) {
     throw new ConfigError(

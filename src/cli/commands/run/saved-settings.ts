@@ -3,13 +3,14 @@ import { join, resolve } from 'node:path'
 import { isModuleFile } from '../../../base/files/module-file.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile } from '../../../base/files/replace-file.ts'
+import { readText } from '../../../base/memory/machine.ts'
 import { portableSource } from '../../../data/remote/remote-source.ts'
 import { rowRulesOf } from '../../../run/launch/same-rows.ts'
 import { commandFormat } from '../../../stored/command.ts'
 import { headOf, upgraded } from '../../../stored/format.ts'
 import { notResumable, settingsFile, settingsText } from '../../files/record-folder.ts'
 import type { RunSettings } from '../../options/run-options.ts'
-import { isSystemFile } from '../../options/user-system.ts'
+import { isSystemFile, unnamedCode } from '../../../run/user-code/named-code.ts'
 import { isTrained } from './fine-tune.ts'
 
 /** Saves the settings in the run folder, which must exist, so that `--resume` needs no other flag. */
@@ -45,4 +46,9 @@ export function recallSettings(dir: string): RunSettings {
   if (typeof (settings['system'] ?? settings['workload'] ?? settings['data'] ?? settings['environment']) !== 'string')
     throw notResumable(dir, settingsFile, 'a run that `tutti run` started')
   return { ...settings, rowRules: rowRulesOf(dir) }
+}
+
+/** The command that resumes a run, with the flags for its own code. */
+export function resumeCommand(dir: string): string {
+  return ['tutti run --resume', dir, ...unnamedCode(objectIn(readText(join(dir, settingsFile)) ?? '') ?? {})].join(' ')
 }

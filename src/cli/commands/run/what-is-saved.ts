@@ -1,6 +1,7 @@
 import { TuttiError } from '../../../base/errors.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { reworded } from '../../terminal/failure.ts'
+import { resumeCommand } from './saved-settings.ts'
 
 /** The error codes of runs that ended because a worker was lost or timed out. */
 const ofLostWorkers: ReadonlySet<string> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT'])
@@ -23,7 +24,7 @@ export function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: Fa
   const notes = [message.replace(' (resume from the last checkpoint)', '')]
   if (keepBest && isLost && details['best.onnx'] === undefined) notes.push('no model had been scored yet, so there is no best one')
   if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
-    notes.push(`resume with: tutti run --resume ${dir}`)
+    notes.push(`resume with: ${resumeCommand(dir)}`)
   else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
   return reworded(error, notes.join('; '))
 }
