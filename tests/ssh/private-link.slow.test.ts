@@ -24,80 +24,84 @@ const incomesIn = (packets: Buffer) =>
     [Float32Array.of(income), Float64Array.of(income)].some((bytes) => packets.includes(Buffer.from(bytes.buffer))),
   )
 
-describe.skipIf(skipsWithout('test hosts and tcpdump', hasSshHosts && existsSync('/usr/bin/tcpdump')))('the link between hosts', { timeout: 120_000 }, () => {
-  let hosts: SshHosts
-  beforeAll(async () => {
-    hosts = await SshHosts.start({ a: withSlurm, b: withSlurm, c: withSlurm })
-    await hosts.write('a', '/shared/rows.csv', table)
-    return () => hosts.close()
-  })
+describe.skipIf(skipsWithout('test hosts and tcpdump', hasSshHosts && existsSync('/usr/bin/tcpdump')))(
+  'the link between hosts',
+  { timeout: 120_000 },
+  () => {
+    let hosts: SshHosts
+    beforeAll(async () => {
+      hosts = await SshHosts.start({ a: withSlurm, b: withSlurm, c: withSlurm })
+      await hosts.write('a', '/shared/rows.csv', table)
+      return () => hosts.close()
+    })
 
-  const run = (command: string, env = {}) => hosts.output('a', `cd /shared; ${command}`, { env: { ...shortWaits, ...env } })
+    const run = (command: string, env = {}) => hosts.output('a', `cd /shared; ${command}`, { env: { ...shortWaits, ...env } })
 
-  async function packetsOfWords(start: string, options: object): Promise<Buffer> {
-    await hosts.write('a', '/shared/count.mjs', countWords(options))
-    return await captured(hosts, 'b', 'ip', async () => expect((await run(`${start} count.mjs`)).trim()).toBe('10'))
-  }
-
-  it('shows no row, no message and no token of a run over ssh', async () => {
-    const packets = await packetsOfWords('node', { hosts: ['a', 'b'] })
-    expect(packets.includes('TUTTI_MPI_LIFELINE'), 'the messages of Open MPI are in the capture').toBe(true)
-    for (const text of ['plantedword', 'TUTTI_MPI_TOKEN']) expect(packets.includes(text), text).toBe(false)
-  })
-
-  it('shows the messages on a trusted network', async () => {
-    expect((await packetsOfWords('node', { hosts: ['a', 'b'], trustedNetwork: true })).includes('plantedword')).toBe(true)
-  })
-
-  it.each([
-    ['salloc', 'salloc -w b,c --ntasks-per-node=1 node', {}],
-    ['srun', 'srun --mpi=pmix -w b,c -n2 tutti exec', {}],
-    ['mpirun', 'mpirun -H b,c -n 2 --bind-to none tutti exec', {}],
-    ['threads in processes', 'node', { fabric: 'hybrid', workers: 4, hosts: ['a:2', 'b:2'] }],
-  ])('shows no message with %s', release, async (_, start, options) => {
-    expect((await packetsOfWords(start, options)).includes('plantedword')).toBe(false)
-  })
-
-  it('shows no income of a fit', async () => {
-    const fit = 'tutti fit rows.csv --estimator logistic-regression --no-refit --fabric mpi --hosts b:2 --workers 2 --out fit'
-    const packets = await captured(hosts, 'b', 'ip', () => run(fit))
-    expect(packets.includes('planted')).toBe(false)
-    // A few numbers of four bytes may occur by chance.
-    expect(incomesIn(packets).length).toBeLessThan(10)
-  })
-
-  it.skipIf(!weed)('shows no key for S3, even on a trusted network, and no file has it', async () => {
-    const s3 = await startS3(weed!, store)
-    const server = await forwardPort(hosts, 'a', s3.port)
-    try {
-      await s3.put('rows.csv', table)
-      const env = {
-        AWS_ENDPOINT_URL: `http://${hosts.address('a')}:${s3.port}`,
-        AWS_ACCESS_KEY_ID: 'writer',
-        AWS_SECRET_ACCESS_KEY: 'made-up',
-        AWS_EC2_METADATA_DISABLED: 'true',
-        TUTTI_SCRATCH_ABOVE: '10000',
-      }
-      const flags = '--estimator gaussian-nb --no-refit --fabric mpi --hosts b:2 --workers 2 --trusted-network --out lake'
-      const packets = await captured(hosts, 'b', 'ip', () => run(`tutti fit s3://lake/rows.csv ${flags}`, env))
-      expect(packets.includes('Credential=writer'), 'host b has read from the store').toBe(true)
-      expect(packets.includes('made-up')).toBe(false)
-      expect(await run('grep -rl made-up lake; true')).toBe('')
-    } finally {
-      server.close()
-      await s3.stop()
+    async function packetsOfWords(start: string, options: object): Promise<Buffer> {
+      await hosts.write('a', '/shared/count.mjs', countWords(options))
+      return await captured(hosts, 'b', 'ip', async () => expect((await run(`${start} count.mjs`)).trim()).toBe('10'))
     }
-  })
 
-  it('has no listener of tutti on one host, except on the loopback', async () => {
-    const train = 'tutti run --workload mlp/waveform --rows 500 --steps 100000000 --fabric mpi --workers 2 --checkpoint-every-seconds 1'
-    const running = hosts.spawn('a', `echo $$ >pid; exec ${train} --out alone`, { env: shortWaits })
-    await expect.poll(() => hosts.output('a', 'ls alone/checkpoint'), { timeout: 120_000, interval: 500 }).toContain('latest.json')
-    const listeners = (await hosts.root('a', 'ss -ltunpH'))
-      .split('\n')
-      .filter((line) => !/sshd|slurm|munge|mpirun/.test(line) && line !== '')
-    await hosts.output('a', 'kill $(cat pid)')
-    await running.ended
-    expect(listeners).toEqual([expect.stringContaining(' 127.0.0.1:')])
-  })
-})
+    it('shows no row, no message and no token of a run over ssh', async () => {
+      const packets = await packetsOfWords('node', { hosts: ['a', 'b'] })
+      expect(packets.includes('TUTTI_MPI_LIFELINE'), 'the messages of Open MPI are in the capture').toBe(true)
+      for (const text of ['plantedword', 'TUTTI_MPI_TOKEN']) expect(packets.includes(text), text).toBe(false)
+    })
+
+    it('shows the messages on a trusted network', async () => {
+      expect((await packetsOfWords('node', { hosts: ['a', 'b'], trustedNetwork: true })).includes('plantedword')).toBe(true)
+    })
+
+    it.each([
+      ['salloc', 'salloc -w b,c --ntasks-per-node=1 node', {}],
+      ['srun', 'srun --mpi=pmix -w b,c -n2 tutti exec', {}],
+      ['mpirun', 'mpirun -H b,c -n 2 --bind-to none tutti exec', {}],
+      ['threads in processes', 'node', { fabric: 'hybrid', workers: 4, hosts: ['a:2', 'b:2'] }],
+    ])('shows no message with %s', release, async (_, start, options) => {
+      expect((await packetsOfWords(start, options)).includes('plantedword')).toBe(false)
+    })
+
+    it('shows no income of a fit', async () => {
+      const fit = 'tutti fit rows.csv --estimator logistic-regression --no-refit --fabric mpi --hosts b:2 --workers 2 --out fit'
+      const packets = await captured(hosts, 'b', 'ip', () => run(fit))
+      expect(packets.includes('planted')).toBe(false)
+      // A few numbers of four bytes may occur by chance.
+      expect(incomesIn(packets).length).toBeLessThan(10)
+    })
+
+    it.skipIf(!weed)('shows no key for S3, even on a trusted network, and no file has it', async () => {
+      const s3 = await startS3(weed!, store)
+      const server = await forwardPort(hosts, 'a', s3.port)
+      try {
+        await s3.put('rows.csv', table)
+        const env = {
+          AWS_ENDPOINT_URL: `http://${hosts.address('a')}:${s3.port}`,
+          AWS_ACCESS_KEY_ID: 'writer',
+          AWS_SECRET_ACCESS_KEY: 'made-up',
+          AWS_EC2_METADATA_DISABLED: 'true',
+          TUTTI_SCRATCH_ABOVE: '10000',
+        }
+        const flags = '--estimator gaussian-nb --no-refit --fabric mpi --hosts b:2 --workers 2 --trusted-network --out lake'
+        const packets = await captured(hosts, 'b', 'ip', () => run(`tutti fit s3://lake/rows.csv ${flags}`, env))
+        expect(packets.includes('Credential=writer'), 'host b has read from the store').toBe(true)
+        expect(packets.includes('made-up')).toBe(false)
+        expect(await run('grep -rl made-up lake; true')).toBe('')
+      } finally {
+        server.close()
+        await s3.stop()
+      }
+    })
+
+    it('has no listener of tutti on one host, except on the loopback', async () => {
+      const train = 'tutti run --workload mlp/waveform --rows 500 --steps 100000000 --fabric mpi --workers 2 --checkpoint-every-seconds 1'
+      const running = hosts.spawn('a', `echo $$ >pid; exec ${train} --out alone`, { env: shortWaits })
+      await expect.poll(() => hosts.output('a', 'ls alone/checkpoint'), { timeout: 120_000, interval: 500 }).toContain('latest.json')
+      const listeners = (await hosts.root('a', 'ss -ltunpH'))
+        .split('\n')
+        .filter((line) => !/sshd|slurm|munge|mpirun/.test(line) && line !== '')
+      await hosts.output('a', 'kill $(cat pid)')
+      await running.ended
+      expect(listeners).toEqual([expect.stringContaining(' 127.0.0.1:')])
+    })
+  },
+)

@@ -83,7 +83,7 @@ describe.each(fileIds)('%s', (id) => {
   // These two take seconds to load, and other corpora have the same reader.
   it.skipIf(!found[id] || ['imdb', 'ohsumed-counts'].includes(id))(
     'resolveSource loads the same rows again',
-    releaseUnless(id === 'waveform'),
+    releaseUnless(id === 'banknote'),
     async () => {
       const rows = Math.min(100, registry[id].rows)
       const dataset = await load(id, { rows })
