@@ -1,4 +1,4 @@
-/** What tutti adds to an ONNX file. */
+/** The metadata that tutti adds to an ONNX file. */
 import { ConfigError } from '../base/errors.ts'
 import { type Format, metadataFields, type Plain } from './format.ts'
 

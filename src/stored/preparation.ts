@@ -1,4 +1,4 @@
-/** A fitted transformer, as a file of its own or within a model. Sites compare it by its hash, so it still has its first number. */
+/** A fitted transformer, as a separate file or within a model. Sites compare it by its hash, so it still has its first number. */
 import { CheckpointError } from '../base/errors.ts'
 import type { Format, Plain } from './format.ts'
 

@@ -1,4 +1,4 @@
-/** What a stream saves. */
+/** The files of a stream. */
 import { CheckpointError } from '../base/errors.ts'
 import { type Format, metadataFields } from './format.ts'
 

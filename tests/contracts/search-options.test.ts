@@ -186,6 +186,7 @@ it('permutationImportance', long, async () => {
       hostsFrom: { value: 'hosts.txt', rejected: 'cannot use hosts.txt' },
       ports: { value: '50000-50100', rejected: 'no effect' },
       kit: { value: false, rejected: 'no effect' },
+      trustedNetwork: { value: true, rejected: 'no effect' },
       minWorkers: { value: 1, rejected: 'no effect' },
       restarts: { value: 1, same: 'only matters after a loss' },
     },

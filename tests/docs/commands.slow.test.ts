@@ -34,7 +34,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^tutti export .* -o \S+\/( |$)/, 'needs the pretrained model; tests/connections/export.slow.test.ts runs such commands'],
   [/runs\/from-pytorch/, 'needs Python; tests/connections/pytorch.release.test.ts runs that page'],
   [/ --device gpu/, "needs XLA's plugin; tests/device runs such commands"],
-  [/ --remove-kits/, 'would delete the kits of this account; tests/ssh/kits.slow.test.ts runs it'],
+  [/ --remove-kits/, 'would delete the kits of this account; tests/ssh/kits.release.test.ts runs it'],
   [/ --data clips |annotations\.json --model hf:/, 'needs ffmpeg, or a ResNet with all stages; tests/cli/media.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti install /, 'downloads; tests/install runs such commands'],

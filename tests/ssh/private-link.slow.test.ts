@@ -13,6 +13,8 @@ const store = tempFolder('private-link')
 const incomes = Array.from({ length: 3000 }, (_, row) => 50_000.25 + 17 * row)
 const table = `income,town,stays\n${incomes.map((income, row) => `${income},planted-${row % 3},${row % 2}\n`).join('')}`
 
+const train = 'tutti run --workload mlp/waveform --rows 500 --steps 100000000 --fabric mpi --workers 2 --checkpoint-every-seconds 1'
+
 /** The word travels in the job, from worker to worker, and in the result. */
 const countWords = (options: object) => `import { countWords } from 'tutti'
 const text = Array.from({ length: 400 }, (_, line) => 'plantedword' + (line % 40)).join('\\n')
@@ -92,8 +94,21 @@ describe.skipIf(skipsWithout('test hosts and tcpdump', hasSshHosts && existsSync
       }
     })
 
+    it("gives another host none of the driver's secrets, and no command line has the token", async () => {
+      const secrets = { AWS_SECRET_ACCESS_KEY: 'hush', TUTTI_AMQP_URL: 'amqp://me:hush@a', TUTTI_MY_TOKEN: 'hush' }
+      const running = hosts.spawn('a', `echo $$ >pid; exec ${train} --hosts a,b --out spread`, { env: { ...shortWaits, ...secrets } })
+      await expect.poll(() => hosts.output('a', 'ls spread/checkpoint'), { timeout: 100_000, interval: 500 }).toContain('latest.json')
+      const shown = (host: string, file: string) =>
+        hosts.output(host, `for pid in $(pgrep -u user); do cat /proc/$pid/${file}; done 2>&1; true`)
+      const [variables, ...lines] = [await shown('b', 'environ'), await shown('a', 'cmdline'), await shown('b', 'cmdline')]
+      await hosts.output('a', 'kill $(cat pid)')
+      await running.ended
+      const token = /TUTTI_MPI_TOKEN=(\w{64})/.exec(variables)![1]!
+      expect(variables + lines.join()).not.toContain('hush')
+      expect(lines.join()).not.toContain(token)
+    })
+
     it('has no listener of tutti on one host, except on the loopback', async () => {
-      const train = 'tutti run --workload mlp/waveform --rows 500 --steps 100000000 --fabric mpi --workers 2 --checkpoint-every-seconds 1'
       const running = hosts.spawn('a', `echo $$ >pid; exec ${train} --out alone`, { env: shortWaits })
       await expect.poll(() => hosts.output('a', 'ls alone/checkpoint'), { timeout: 120_000, interval: 500 }).toContain('latest.json')
       const listeners = (await hosts.root('a', 'ss -ltunpH'))

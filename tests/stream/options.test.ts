@@ -91,6 +91,7 @@ it('stream', slow, async () => {
       minWorkers: { value: 1, same: 'is only for hosts, as a warning says' },
       ports: { value: '50000-50100', same: 'is only for hosts, as a warning says' },
       kit: { value: false, same: 'is only for hosts, as a warning says' },
+      trustedNetwork: { value: true, same: 'is only for hosts, as a warning says' },
       restarts: { value: 1, same: 'only matters after a loss' },
       mpirunArgs: { value: ['--quiet'], same: 'is only for mpirun, as a warning says' },
     },

@@ -39,7 +39,7 @@ export interface RunConfig {
   readonly givenHash?: string
   /** How the rows were read and prepared. A resumed run keeps these rules. */
   readonly rowRules?: RowRules
-  /** What the workload gave to a network, before the user's options. A resumed run keeps it. */
+  /** The workload's defaults for a network, before the user's options. A resumed run keeps them. */
   readonly recipe?: object
   /** The main metric (`accuracy`, `inertia`, `relativeError`, `rmse`), and whether higher or lower is better. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }

@@ -351,7 +351,7 @@ function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, {
 
 function checkFits(saved: CheckpointManifest, job: TrainJob, dir: string): void {
   const refuse = refusalOf(dir)
-  // What a checkpoint does not name cannot be compared.
+  // A value that the checkpoint lacks cannot be compared.
   const { seed, globalBatchSize, rows = job.rows.rows, optimizer = job.optimizer.kind } = saved.state
   // This check comes first, because the default of `globalBatchSize` depends on the rows.
   if (rows !== job.rows.rows) throw refuse('rows', rows, job.rows.rows, 'use the same, so that their order continues')

@@ -200,7 +200,7 @@ function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Datase
   return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), expectedWorkers(spec) ?? 1).globalBatchSize
 }
 
-/** What a network's workload decides, unless the user does. The record stores it. */
+/** The defaults of a network's workload. The record stores them. */
 function recipeOfRun({ recipe, epochs }: DeepWorkload | OwnWorkload, system: string | AnySystem, resume: string | undefined) {
   const least = system === automatic ? 0 : (findSystem(system).leastEpochs ?? 0)
   const own = { ...pick(recipe, 'optimizer', 'schedule', 'globalBatchSize', 'gradClipNorm'), epochs: Math.max(epochs, least) }

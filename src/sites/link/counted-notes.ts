@@ -1,4 +1,4 @@
-/** Anybody on the link can cause a problem many times, so its notes must not fill a terminal or a log. */
+/** An untrusted broker can cause a problem many times, so its notes must not fill a terminal or a log. */
 import { formatCount } from '../../base/text/format.ts'
 
 const periodMs = 60_000

@@ -59,8 +59,8 @@ export const addExplain: AddCommand = (program, context) => {
     )
     .option('--by <worker>', 'split the score of a run among its clients or workers, by training again', argument(parseOneOf(['worker'])))
     .option('--trainings <n>', 'with --by: maximum number of trainings (default: 64, or as many as the workers need)', count)
-    .addOption(pathOption('input', '--system <file>', 'with --by: the file of your own system, which the run has used'))
-    .addOption(pathOption('input', '--model <file>', 'with --by: the file of your own model, which the run has used'))
+    .addOption(pathOption('input', '--system <file>', 'with --by: the system file that the run has used'))
+    .addOption(pathOption('input', '--model <file>', 'with --by: the model file that the run has used'))
     .option('--class <name>', 'the class to explain (default: the second of two classes, or else the predicted class)')
     .addOption(pathOption('table', '--background <file>', 'rows to compare with (default: the sample of training rows in the run folder)'))
     .option(

@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { skipsWithout } from '../skips-without.ts'
 import { bare, hasSshHosts, prepared, SshHosts } from './ssh-hosts.ts'
-import { release } from '../slow.ts'
 
 const openMpi5 = fileURLToPath(new URL('../../.build/openmpi', import.meta.url))
 const kits = '.cache/tutti/kits'
@@ -33,7 +32,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     onTestFinished(async () => void (await hosts.root(host, `rm /usr/local/bin/${program}`)))
   }
 
-  it('reports all problems at once, and accepts no host key', release, async () => {
+  it('reports all problems at once, and accepts no host key', async () => {
     const aliases = 'Host stranger\n HostName b\n UserKnownHostsFile ~/new-keys\nHost far.away\n HostName c\n User other\n Port 2222\n'
     await hosts.write('a', '.ssh/config', aliases)
     await replace('b', 'uname', 'echo Linux riscv64')
@@ -50,14 +49,14 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(await hosts.output('a', 'ls')).not.toMatch(/new-keys|ran/)
   })
 
-  it('sends nothing with --no-kit, and names what each host lacks', release, async () => {
+  it('sends nothing with --no-kit, and names what each host lacks', async () => {
     const { code, stderr, stdout } = await hosts.run('a', `${train} --workers 2 --hosts b,c --no-kit`)
     expect(code).toBe(1)
     expect(stdout + stderr).toMatch(/b cannot run tutti .* no Node .* no tutti .* no Open MPI .*--no-kit\); c cannot run tutti/)
     expect(await hosts.output('b', 'ls -A')).not.toContain('.cache')
   })
 
-  it('leaves nothing after a cut or damaged transfer', release, async () => {
+  it('leaves nothing after a cut or damaged transfer', async () => {
     await replace('b', 'head', '/usr/bin/head -c 100000; pkill -n sshd')
     await replace('c', 'head', '/usr/bin/head "$@" >/dev/null; echo other bytes')
     // The driver drops an archive that may be damaged, and packing it again would take long.
@@ -69,7 +68,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     await hosts.output('a', `ln *.tgz ${kits}`)
   })
 
-  it('explains a full disk, a quota and a folder that may hold no programs', release, async () => {
+  it('explains a full disk, a quota and a folder that may hold no programs', async () => {
     await hosts.root('b', 'mount -t tmpfs -o size=20m tmpfs /mnt')
     await hosts.root('c', 'mount -t tmpfs -o noexec tmpfs /mnt')
     expect((await doctor('--hosts b', 'TUTTI_KITS=/mnt'))['b']).toMatch(/free in \/mnt\/tutti-kits, got 20.* MiB .*TUTTI_KITS/)
@@ -126,7 +125,7 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(await running.ended).toMatchObject({ code: 130, stderr: expect.not.stringContaining('sending') })
   })
 
-  it('fits a large table through these ports, which needs two starts of mpirun at once', release, async () => {
+  it('fits a large table through these ports, which needs two starts of mpirun at once', async () => {
     for (const host of hosts.names) await hosts.root(host, 'ip link delete dead')
     await hosts.write('a', '/shared/table.csv', readFileSync(new URL('../../examples/customers.csv', import.meta.url)))
     const fit = 'tutti fit /shared/table.csv --target stays --estimator logistic-regression --no-refit --json'
@@ -134,12 +133,12 @@ describe.skipIf(skipsWithout('test hosts', hasSshHosts))('hosts with only sshd',
     expect(JSON.parse(printed).accuracy).toBeGreaterThan(0.6)
   })
 
-  it.skipIf(skipsWithout('Open MPI 5', existsSync(openMpi5)))('sends Open MPI 5, too', release, async () => {
+  it.skipIf(skipsWithout('Open MPI 5', existsSync(openMpi5)))('sends Open MPI 5, too', async () => {
     await hosts.output('a', `PATH=/opt/mpi5/bin:$PATH TUTTI_ONEDNN=off ${train} --workers 2 --hosts a,user@b.lab.test --ports 50000-50030`)
     expect(await hosts.output('b', `ls ${kits}/*/bin`)).toContain('prted')
   })
 
-  it('removes all that it has sent', release, async () => {
+  it('removes all that it has sent', async () => {
     await expect.poll(() => hosts.left(), { timeout: 30_000 }).toEqual([])
     const lines = await doctor('--hosts b,far.away --remove-kits')
     for (const name of ['b', 'far.away']) expect(lines[name]).toMatch(/^ok: removed \d+ MiB from /)
