@@ -141,6 +141,11 @@ export function busy() {
   ]
 }
 
+export function encryption() {
+  const rows = results.allreduce.filter(({ report }) => report.path.includes('/encryption-'))
+  return [captionOf(rows), comparison(rows)]
+}
+
 export function allreduce() {
   const rows = select(results.allreduce, /; (each rank|MPI_Allreduce)/)
   const [ours, bare] = [/MPI processes.*a loop/, /a bare call/].map((pattern) => only(results.allreduce, pattern))
