@@ -142,8 +142,7 @@ export function busy() {
 }
 
 export function encryption() {
-  const rows = results.allreduce.filter(({ report }) => report.path.includes('/encryption-'))
-  return [captionOf(rows), comparison(rows)]
+  return [captionOf(results.encryption), comparison(results.encryption)]
 }
 
 export function allreduce() {
