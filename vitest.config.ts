@@ -36,25 +36,25 @@ const built = {
   hookTimeout: 240_000,
 }
 
-/** Whether a file or one of its helpers in tests/ imports a mark whose name starts with `slow`. */
-function hasSlowMarks(file: string, seen = new Set<string>()): boolean {
+/** Whether a file or one of its helpers in tests/ imports a mark whose name matches. */
+function hasMarks(file: string, marks: RegExp, seen = new Set<string>()): boolean {
   if (seen.has(file)) return false
   seen.add(file)
   const imports = readFileSync(file, 'utf8').matchAll(/^(import .*|\}) from '(\.[^']*\.ts)'$/gm)
   return imports.some(([, names, path]) => {
     const imported = join(dirname(file), path!)
-    if (imported === join('tests', 'slow.ts')) return /\bslow/.test(names!)
-    return imported.startsWith(`tests${sep}`) && existsSync(imported) && hasSlowMarks(imported, seen)
+    if (imported === join('tests', 'slow.ts')) return marks.test(names!)
+    return imported.startsWith(`tests${sep}`) && existsSync(imported) && hasMarks(imported, marks, seen)
   })
 }
 
 const set = process.env.TUTTI_TESTS
 
-/** The sets of CI leave out the files that have none of their tests, because loading them takes minutes in all. */
+/** Each set leaves out the files that have none of its tests, because loading them takes minutes in all. */
 function isLeftOut(file: string): boolean {
-  if (set !== 'quick' && set !== 'slow') return false
-  if (set === 'slow' && setOfFile(file) === 'quick') return !hasSlowMarks(file)
-  return setOfFile(file) !== set
+  if (set === 'release') return setOfFile(file) !== set && !hasMarks(file, /\b(release|slowSample)/)
+  if (set === 'slow' && setOfFile(file) === 'quick') return !hasMarks(file, /\bslow/)
+  return (set === 'quick' || set === 'slow') && setOfFile(file) !== set
 }
 
 const leftOut = globSync('{src,tests}/**/*.test.ts')
