@@ -9,7 +9,7 @@ import { planWorkload, workloadData } from '../../dist/experiments/workloads/run
 import { type Dataset, workloads } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
 import { tutti } from '../cli/run-command.ts'
-import { slowSample } from '../slow.ts'
+import { release, slowSample } from '../slow.ts'
 import { commandsShownOn, lightArguments } from './light-commands.ts'
 import { pages } from './pages.ts'
 import { enterSandbox } from './sandbox.ts'
@@ -67,7 +67,10 @@ describe('commands of the manual', () => {
   const run = commands.filter((line) => !isOnlyPlanned(line))
   const ofFirstPages = pages.filter(({ path }) => ['README.md', 'docs/tutorial.md'].includes(path)).flatMap(commandsShownOn)
 
-  it.each(run)('%s', slowSample(...ofFirstPages.map((line) => run.indexOf(line))), async (line) => {
+  // The other commands need the folders of these, so the release set repeats them.
+  const mark = process.env['TUTTI_TESTS'] === 'release' ? release : slowSample(...ofFirstPages.map((line) => run.indexOf(line)))
+
+  it.each(run)('%s', mark, async (line) => {
     const { exitCode, stderr } = await tutti(...lightArguments(line))
     expect({ exitCode, stderr: exitCode === 0 ? '' : stderr }).toEqual({ exitCode: 0, stderr: '' })
   })
