@@ -153,7 +153,8 @@ describe('stop and resume', () => {
     const scored = metrics.filter(({ kind }) => kind === 'evaluation').map(({ step }) => step)
     expect(scored).toEqual([...new Set(scored)])
     expect(scored).toEqual(expect.arrayContaining([40, 80, 120, 160, 200]))
-    for (const [i, row] of metrics.slice(1).entries()) expect(row.time).toBeGreaterThanOrEqual(metrics[i]?.time as number)
+    // The train time is a difference of clock readings, so two rows of one step may differ by microseconds either way.
+    for (const [i, row] of metrics.slice(1).entries()) expect(row.time).toBeGreaterThan(metrics[i]!.time - 1e-3)
     expect(summary.resumedAt).toBe(first.summary.steps)
     const own = summary.trainSeconds - (first.metrics.at(-1)?.time as number)
     expect(summary.samplesPerSecond).toBeCloseTo(((200 - first.summary.steps) * 48) / own, 5)
