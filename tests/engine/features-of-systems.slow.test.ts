@@ -6,9 +6,9 @@ import { systems } from '../../dist/systems/index.js'
 import { features, networkFor, refusedFile, spreadSystems, trainWith } from '../../scripts/features.mjs'
 import { distance } from '../systems/small-run.ts'
 import { resolveOptions } from '../../dist/systems/define.js'
-import { release, slowSample } from '../slow.ts'
+import { slowSample } from '../slow.ts'
 
-const taken = new Set<string>()
+const refused = JSON.parse(readFileSync(refusedFile, 'utf8')) as Record<string, string[]>
 /** The runs on one worker, which many systems are compared with. */
 const baselines = new Map<string, TrainRun>()
 const workers = 2
@@ -28,11 +28,11 @@ it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) =>
     const length = feature === 'batch norm' ? { until: { steps: 10 }, evaluateEvery: 10 } : {}
     const given = { ...length, ...networkFor(system, feature) }
     const many = await trainWith(feature, { system, workers, ...given }).catch((error: unknown) => error)
+    expect(refused[system]!.includes(feature), 'features.json lists it as rejected').toBe(many instanceof Error)
     if (many instanceof Error) {
       expect(many).toMatchObject({ code: 'CONFIG' })
       return expect(many.message).not.toContain('\n')
     }
-    taken.add(`${system} ${feature}`)
     const run = many as TrainRun
     expect(run.summary.finalLoss).toBeLessThan(20)
     if (!['bit', '1e-5'].includes(systems[system]!.rung)) return
@@ -43,8 +43,3 @@ it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) =>
     expect(distance(run, alone)).toBeLessThan(1e-4)
   },
 )
-
-it('features.json lists exactly the rejected features', release, () => {
-  const refused = spreadSystems.map(({ id }) => [id, Object.keys(features).filter((feature) => !taken.has(`${id} ${feature}`))])
-  expect(JSON.parse(readFileSync(refusedFile, 'utf8'))).toEqual(Object.fromEntries(refused))
-})
