@@ -22,6 +22,8 @@ export interface RowRules {
   readonly preparation: 'automatic' | 'plain'
   /** Whether preprocessing learns from the summaries of a large table's splits. Otherwise it gets other folds and other last digits. */
   readonly fitsOnSplits: boolean
+  /** Whether preprocessing leaves out the values of single rows and persons. */
+  readonly hidesRows: boolean
   /** Whether a text encoder is read with only its basic settings. */
   readonly hasBasicEncoder: boolean
 }
@@ -39,5 +41,6 @@ export const usualRowRules: RowRules = {
   findsSerialNumbers: true,
   preparation: 'automatic',
   fitsOnSplits: true,
+  hidesRows: true,
   hasBasicEncoder: false,
 }

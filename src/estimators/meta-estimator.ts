@@ -8,10 +8,11 @@ import { decodeEstimator, type Form } from './form.ts'
 import { type Labelled, type Rows, type Target, toDataset } from './matrix.ts'
 import { fromPlain, isModel, type ModelNotes, packModel, toPlain, unpackModel } from './registry.ts'
 import type { Pipeline } from './pipeline.ts'
-import { answerer, unusedColumns } from '../nn/inference/answerer.ts'
+import { answerer } from '../nn/inference/answerer.ts'
 import { seenOf } from './seen.ts'
 import type { AnyEstimator } from './table.ts'
 import { shareOutPasses } from '../run/prepare/use-workers.ts'
+import { withOnly } from '../data/preprocessing/private-values.ts'
 
 /** A model inside another one: an estimator or a pipeline. */
 export type Member = AnyEstimator | Pipeline
@@ -52,9 +53,15 @@ export abstract class MetaEstimator<Options extends object, Facts> extends Estim
     throwIfAborted(how.signal)
     const parts = await this.fitParts(labelled, how)
     const seen = seenOf(labelled, this.task)
-    // The categories of a column that no member reads may be ids, which a saved model must not reveal.
-    const unused = unusedColumns(this.keep(parts, seen)[answerer]())
-    const columns = seen.columns?.map((column) => (column.words && unused.has(column.name) ? { ...column, words: [] } : column))
+    // A saved model must not reveal the ids and rare categories that its members have left out.
+    const lists = parts.members.flatMap((member) => {
+      const { inputs } = member[answerer]()
+      return inputs.kind === 'columns' ? [new Map(inputs.like.columns.map(({ name, words }) => [name, words]))] : []
+    })
+    const columns = seen.columns?.map((column) => {
+      const known = lists.map((list) => list.get(column.name)).filter((words) => words !== undefined)
+      return column.words && known.length > 0 ? { ...column, words: withOnly(column.words, new Set([...new Set(known)].flat())) } : column
+    })
     return this.keep(parts, { ...seen, ...(columns && { columns }) })
   }
 

@@ -36,10 +36,10 @@ export function preparationFor(
   { embedded, y, resume, hasMoreSteps }: Circumstances = {},
 ): ColumnTransformer {
   const rules = rowRulesOf(resume)
-  if (fixesColumns(estimator, rows) || rules.preparation === 'plain') return plainPreparation(rows, estimator.takes, embedded)
+  if (fixesColumns(estimator, rows) || rules.preparation === 'plain') return plainPreparation(rows, estimator.takes, embedded, rules)
   const target = targetFor(estimator, rows, y as FitTarget | undefined)
   const takes = hasMoreSteps ? estimator.takes : inputOf(estimator)
-  return withoutSplits(!rules.fitsOnSplits, () => automaticPreparation(rows, takes, embedded, target))
+  return withoutSplits(!rules.fitsOnSplits, () => automaticPreparation(rows, takes, embedded, target, rules))
 }
 
 /** Whether an estimator relies on the positions or the codes of its columns, as a list of first centres does. */

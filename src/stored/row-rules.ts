@@ -12,6 +12,7 @@ export const rulesOf050 = {
   findsSerialNumbers: true,
   preparation: 'automatic',
   fitsOnSplits: true,
+  hidesRows: false,
   hasBasicEncoder: false,
 }
 

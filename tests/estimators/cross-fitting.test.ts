@@ -32,11 +32,11 @@ it('a pipeline cross-fits, and its regressor makes integers continuous', async (
 })
 
 it('automatic preprocessing gives a category with one row the same mean in training and in predictions', async () => {
-  const customers = Array.from({ length: 200 }, (_, row) => ({ customer: row < 140 ? `guest${row}` : `firm${row % 20}` }))
+  const customers = Array.from({ length: 200 }, (_, row) => ({ buyer: row < 140 ? `guest${row}` : `firm${row % 20}` }))
   const spent = customers.map((_, row) => (row < 140 ? 20 : 500))
   const model = await new Pipeline(['auto', new Ridge()]).fit(customers, spent)
   // The scores of known texts are a little stronger than in training, so the tolerance is 3 % of the range.
-  for (const value of model.predict([...customers.slice(0, 140), { customer: 'guest999' }])) expect(Math.abs(value - 20)).toBeLessThan(15)
+  for (const value of model.predict([...customers.slice(0, 140), { buyer: 'guest999' }])) expect(Math.abs(value - 20)).toBeLessThan(15)
 })
 
 it('workers get cross-fitted rows from the disk, and cross-fit in their folds', release, async () => {

@@ -21,10 +21,13 @@ import { type Table, type TableRows, tableOf } from './table.ts'
 import { TargetEncoder } from './target-encoder.ts'
 import { type AutomaticTarget, mayHaveGaps, tellingGaps } from './telling-gaps.ts'
 import { tellingIds } from './telling-ids.ts'
-import { termsIn } from './terms.ts'
+import { wordsIn } from './terms.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
 import { withTexts } from '../splits/kept-texts.ts'
+import { hidesRowsOf, personColumns, sharedFrom } from './private-values.ts'
+import { usualRowRules } from '../row-rules.ts'
+import { DataError } from '../../base/errors.ts'
 
 /**
  * The input that a model needs: `scaled` numbers with one-hot categories, `shares` (numbers from 0 to 1) with one-hot categories, or
@@ -54,6 +57,7 @@ interface Encodings {
   /** The steps that fill and scale numbers. */
   readonly numbers: readonly Transformer[]
   readonly target: AutomaticTarget | null
+  readonly hidesRows: boolean
 }
 
 /** A target encoding has a column for each class, so it is left out above this number. */
@@ -71,25 +75,33 @@ export function automaticPreparation(
   takes: ModelInput = 'scaled',
   embedded?: Embedded,
   target = ownTarget(rows),
+  rules = usualRowRules,
 ): ColumnTransformer {
   // A recommender needs exactly one code for each user and each item.
-  if (takes === 'codes') return plainPreparation(rows, takes, embedded)
+  if (takes === 'codes') return plainPreparation(rows, takes, embedded, rules)
   const table = tableOf(rows)
   const judged = columnKinds(table)
+  const hidesRows = hidesRowsOf(table, rules)
+  const persons = hidesRows ? personColumns(table) : []
+  const skipped = [...(embedded?.columns ?? []), ...persons]
   const places = (...kinds: ColumnKind[]): number[] =>
-    judged.flatMap(({ kind }, at) => (kinds.includes(kind) && !embedded?.columns.includes(at) ? [at] : []))
+    judged.flatMap(({ kind }, at) => (kinds.includes(kind) && !skipped.includes(at) ? [at] : []))
   const isLean = takes === 'lean codes'
   const isForTrees = isLean || takes === 'codes and gaps'
-  const scaler = takes.endsWith('shares') ? new MinMaxScaler({ clip: true }) : new StandardScaler()
+  const scaler = takes.endsWith('shares')
+    ? new MinMaxScaler({ clip: true, ...(hidesRows && { hideExtremes: true }) })
+    : new StandardScaler()
   const numbers = isForTrees ? [] : [new SimpleImputer(), scaler]
-  const encodings = { isForTrees, isLean, isWide: takes.startsWith('sparse'), numbers, target }
-  const numeric = [...new Set([...places('number', 'code', 'date'), ...tellingIds(table, target)])]
+  const encodings = { isForTrees, isLean, isWide: takes.startsWith('sparse'), numbers, target, hidesRows }
+  const numeric = [...new Set([...places('number', 'code', 'date'), ...tellingIds(table, target).filter((at) => !skipped.includes(at))])]
   const many = places('code', 'many categories', 'text')
   const needsOnlyCodes =
     (isForTrees || encodings.isWide) && ifLarge(rows) ? places('many categories').filter((at) => hasFrequentCodes(table, at)) : []
   const spelled = places('many categories', 'text').filter((at) => !needsOnlyCodes.includes(at))
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
   const takesTerms = encodings.isWide && (target?.hasClasses !== false || table.rows >= fewestRowsForTerms)
+  const pooling =
+    hidesRows && ({ handleUnknown: 'infrequent_if_exist', hideBelow: places('category').map((at) => sharedFrom(table, at)) } as const)
   const entries: ColumnSteps[] = [
     ['numbers', isForTrees ? 'passthrough' : numbers, numeric],
     ...dateSteps(table, encodings),
@@ -97,14 +109,20 @@ export function automaticPreparation(
     ['missing', new MissingIndicator(), tellingGaps(table, gaps, isForTrees ? null : target)],
     [
       isForTrees && !isLean ? codesPart : 'words',
-      isForTrees ? new OrdinalEncoder({ unknownValue: Number.NaN }) : new OneHotEncoder(),
+      isForTrees ? new OrdinalEncoder({ unknownValue: Number.NaN, ...pooling }) : new OneHotEncoder({ ...pooling }),
       places('category'),
     ],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
-    ...(isLean ? [] : spelled).map((at) => stringSteps(at, takes, encodings)),
-    ...(takesTerms ? places('text').flatMap((at) => termSteps(table, at, many.length)) : []),
+    ...(isLean ? [] : spelled).map((at) => stringSteps(table, at, takes, encodings)),
+    ...(takesTerms ? places('text').flatMap((at) => termSteps(table, at, many.length, encodings)) : []),
     ...embeddingSteps(takes, embedded),
   ]
+  if (persons.length > 0 && entries.every(([, , columns]) => (columns as readonly number[]).length === 0)) {
+    const { name } = table.columns[persons[0]]
+    throw new DataError(
+      `data: ${name} names persons, and no other column is left — expected features (to use it, list it in --categorical)`,
+    )
+  }
   return new ColumnTransformer(entries)
 }
 
@@ -126,24 +144,31 @@ function hasFewClasses({ large, read }: AutomaticTarget): boolean {
 function categorySteps(
   table: Table,
   at: number,
-  { isForTrees, isLean, isWide, numbers, target }: Encodings,
+  { isForTrees, isLean, isWide, numbers, target, hidesRows }: Encodings,
   sharers: number,
 ): ColumnSteps[] {
   if (table.columns[at].declared === 'free text') return []
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
-  if (isLean) return table.columns[at].words ? [[`ranks ${at}`, new OrdinalEncoder({ unknownValue: Number.NaN }), [at]]] : []
+  const hiding = hidesRows && { hideBelow: sharedFrom(table, at) }
+  if (isLean) return table.columns[at].words ? [[`ranks ${at}`, new OrdinalEncoder({ unknownValue: Number.NaN, ...hiding }), [at]]] : []
   const usesTarget = target && (!target.hasClasses || hasFewClasses(target))
   // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
-  const means: ColumnSteps[] = usesTarget ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true }), ...numbers], [at]]] : []
+  const means: ColumnSteps[] = usesTarget
+    ? [[`target means ${at}`, [new TargetEncoder({ poolRare: true, ...hiding }), ...numbers], [at]]]
+    : []
   // Means alone hide how two columns interact, such as the two airports of a flight. So the frequent categories keep their identity.
   const handleUnknown = 'infrequent_if_exist'
   const maxCategories = isForTrees ? mostCodes : isWide ? Math.ceil(mostSparse / sharers) : mostOneHot
-  if (!isForTrees) return [...means, [`words ${at}`, new OneHotEncoder({ handleUnknown, minFrequency: 2, maxCategories }), [at]]]
+  if (!isForTrees) return [...means, [`words ${at}`, new OneHotEncoder({ handleUnknown, minFrequency: 2, maxCategories, ...hiding }), [at]]]
   return [
     ...means,
-    [`${codesPart} ${at}`, new OrdinalEncoder({ handleUnknown, minFrequency: 5, maxCategories, unknownValue: Number.NaN }), [at]],
+    [
+      `${codesPart} ${at}`,
+      new OrdinalEncoder({ handleUnknown, minFrequency: 5, maxCategories, unknownValue: Number.NaN, ...hiding }),
+      [at],
+    ],
   ]
 }
 
@@ -154,21 +179,26 @@ const hasFrequentCodes = ({ columns, rows }: Table, at: number): boolean =>
   columns[at].words!.length < Math.min(mostCodes, rows / rowsPerCode)
 
 /** The step for the parts of the words in names and free text. */
-function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, target }: Encodings): ColumnSteps {
+function stringSteps(table: Table, at: number, takes: ModelInput, { isForTrees, numbers, target, hidesRows }: Encodings): ColumnSteps {
+  const hiding = hidesRows && { hideBelow: sharedFrom(table, at, wordsIn) }
   // Standardising a nearly constant component would give new texts huge values. So components are left out, or keep their scale.
-  const encoder = new StringEncoder(target ? { nComponents: isForTrees ? 8 : 0 } : { maxScores: 0 })
+  const encoder = new StringEncoder({ ...(target ? { nComponents: isForTrees ? 8 : 0 } : { maxScores: 0 }), ...hiding })
   return [`text ${at}`, target || takes.endsWith('shares') ? [encoder, ...numbers] : encoder, [at]]
 }
 
-/** The step that gives each word of free text a sparse column, unless the texts have no words. */
-function termSteps(table: Table, at: number, sharers: number): ColumnSteps[] {
-  const options = { analyzer: 'multilingual', sublinearTf: true, maxFeatures: Math.ceil(mostSparse / sharers) } as const
+/** The step that gives each word of free text a sparse column, unless no word is frequent enough. */
+function termSteps(table: Table, at: number, sharers: number, { hidesRows }: Encodings): ColumnSteps[] {
+  const minDf = hidesRows ? sharedFrom(table, at, wordsIn) : 1
   const present = presentIn(table, at)
+  const counts = new Map<string, number>()
+  const isFrequent = (term: string): boolean => counts.set(term, (counts.get(term) ?? 0) + 1).get(term)! >= minDf
   const hasTerms = [...cutRange({ start: 0, end: present.length }, 256)].some(({ start, end }) => {
     const { words, values } = withTexts({ ...table.columns[at], values: present.subarray(start, end) })
-    return values.some((code) => termsIn(words![code], options).length > 0)
+    return values.some((code) => new Set(wordsIn(words![code])).values().some(isFrequent))
   })
-  return hasTerms ? [[`terms ${at}`, new TfidfVectorizer(options), [at]]] : []
+  const maxFeatures = Math.ceil(mostSparse / sharers)
+  const weighting = new TfidfVectorizer({ analyzer: 'multilingual', sublinearTf: true, maxFeatures, ...(hidesRows && { minDf }) })
+  return hasTerms ? [[`terms ${at}`, weighting, [at]]] : []
 }
 
 /** The features of one part of a date. */

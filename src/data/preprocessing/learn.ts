@@ -16,6 +16,8 @@ import type { LearnedRows, RowRule } from './row-rule.ts'
 import { isRowRule, type Part, requireNumbers, type Step } from './rule.ts'
 import { type ColumnInfo, type Table, tableOf } from './table.ts'
 import { keptTextsOf } from '../splits/kept-texts.ts'
+import type { Categories } from './one-hot-encoder.ts'
+import { withOnly } from './private-values.ts'
 
 /**
  * Fits the steps of every part. All parts share each pass over the rows. Cross-fitted steps get their `training`.
@@ -27,7 +29,7 @@ export function learn(table: Table, parts: readonly Part[], target: GivenTarget,
   const asking = together(parts.map((part) => learnPart({ table, target, known, isLarge: large !== undefined }, part)))
   let state = asking.next()
   while (!state.done) state = asking.next(large ? summariseSplits(large, table, state.value) : summariseTable(table, state.value))
-  return { columns: storedColumns(table, parts), isNamed, dtype, parts: state.value }
+  return { columns: storedColumns(table, state.value), isNamed, dtype, parts: state.value }
 }
 
 const hasWords = remembered((columns: readonly ColumnInfo[]) => columns.some(({ words }) => words))
@@ -41,8 +43,18 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
     if (keptTextsOf(column.words) && coded.has(at))
       throw new DataError(`data: column ${column.name} has free text — expected categories for this model (list it in --categorical)`)
     if (declared === 'id' || (declared === 'free text' && !coded.has(at))) return { ...plain, words: [] }
-    return column.words && !coded.has(at) ? { ...column, words: [] } : column
+    if (!column.words) return column
+    return { ...column, words: coded.has(at) ? shownWords(column.words, parts, at) : [] }
   })
+}
+
+/** The words of a column, without those that its encoders hide. */
+function shownWords(words: readonly string[], parts: readonly Part[], at: number): readonly string[] {
+  const readers = parts.filter(({ columns }) => columns.includes(at))
+  const hides = readers.some(({ steps }) => steps[0] && 'hideBelow' in steps[0].options && !steps[0].rule.takesTexts)
+  if (!hides || readers.some(({ steps }) => steps.length === 0)) return words
+  const facts = readers.map(({ columns, steps }) => steps[0].facts?.[columns.indexOf(at)] as Partial<Categories> | undefined)
+  return withOnly(words, new Set(facts.flatMap((fact) => [...(fact?.own ?? []), ...(fact?.infrequent ?? [])])))
 }
 
 /** Fits the steps of a part that follow `done`. Until a step has combined them, the columns are read one at a time. */

@@ -2,6 +2,7 @@ import { type Kind, kinds } from '../../base/option-checks.ts'
 import { summaryOf } from './passes/pass.ts'
 import { numberOf, requireNumbers, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
+import { coarseRange } from './private-values.ts'
 
 /** Options of {@link MinMaxScaler}. */
 export interface MinMaxScalerOptions {
@@ -9,6 +10,8 @@ export interface MinMaxScalerOptions {
   readonly featureRange?: readonly [least: number, largest: number]
   /** Whether to clip the values of new rows to `featureRange` (default: false). */
   readonly clip?: boolean
+  /** Whether to round the minimum down and the maximum up, so that they are no row's exact values (default: false). */
+  readonly hideExtremes?: boolean
 }
 
 /** The minimum and the maximum of a column. */
@@ -26,11 +29,13 @@ function rangeOf({ min, max }: Range): number {
 const fitting: Rule<MinMaxScalerOptions, Range> = {
   kind: 'MinMaxScaler',
 
-  *learn(column) {
+  *learn(column, { hideExtremes }) {
     requireNumbers('MinMaxScaler', column)
     const { min, max } = yield* summaryOf({ kind: 'range' })
     // A column without any value has no range, so all its later values become missing values.
-    return min > max ? { min: Number.NaN, max: Number.NaN } : { min, max }
+    if (min > max) return { min: Number.NaN, max: Number.NaN }
+    const [low, high] = hideExtremes ? coarseRange(min, max) : [min, max]
+    return { min: low, max: high }
   },
 
   apply(column, { min, max }, { featureRange: [least, largest] = [0, 1], clip = false }) {
@@ -65,7 +70,7 @@ const range: Kind = {
 /** Scales each column to the range 0 to 1, as in scikit-learn. Missing values are ignored and stay missing. Constant columns become 0. */
 export class MinMaxScaler extends Transformer {
   constructor(options: MinMaxScalerOptions = {}) {
-    super([{ rule: fitting, options }], { featureRange: range, clip: kinds.flag })
+    super([{ rule: fitting, options }], { featureRange: range, clip: kinds.flag, hideExtremes: kinds.flag })
   }
 
   /** The minimum of each column. */

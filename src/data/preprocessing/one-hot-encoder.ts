@@ -25,6 +25,8 @@ export interface OneHotEncoderOptions {
   readonly minFrequency?: number
   /** Maximum number of output columns per input column. The rarest categories share the last one. */
   readonly maxCategories?: number
+  /** Categories with fewer rows than this are not saved, and count as unknown. A list has one number for each column (default: 1). */
+  readonly hideBelow?: number | readonly number[]
 }
 
 /** The check of the option `categories`. */
@@ -32,6 +34,16 @@ export const categoryLists: Kind = {
   expected: '"auto", or a list of categories for each column',
   fits: (value) => value === 'auto' || (Array.isArray(value) && value.every(kinds.array.fits)),
 }
+
+/** The check of the option `hideBelow`. */
+export const rowCounts: Kind = {
+  expected: 'a number of rows, or one for each column',
+  fits: (value) => [value].flat().every(kinds.count.fits),
+}
+
+/** The value of `hideBelow` for the column at this position. */
+export const hiddenBelow = ({ hideBelow = 1 }: OneHotEncoderOptions, place: number): number =>
+  typeof hideBelow === 'number' ? hideBelow : (hideBelow[place] ?? 1)
 
 /** The categories that have their own column, and the rare ones that share the last column. */
 export interface Categories {
@@ -54,12 +66,16 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
     const all = given ?? [...counts.keys()].sort(inOrder)
     const least = (minFrequency ?? 0) < 1 ? (minFrequency ?? 0) * column.rows : minFrequency!
     const rare = new Set(all.filter((category) => (counts.get(category) ?? 0) < least))
+    const isHidden = (category: Category): boolean => !given && category !== null && counts.get(category)! < hiddenBelow(options, place)
+    if (options.handleUnknown === 'infrequent_if_exist') for (const category of all.filter(isHidden)) rare.add(category)
     // As in scikit-learn, the limit always includes one column for the rare categories.
     if (maxCategories !== undefined && maxCategories < all.length - rare.size + 1) {
       const byCount = all.toSorted((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0))
       for (const category of byCount.slice(0, all.length - (maxCategories - 1))) rare.add(category)
     }
-    return { own: all.filter((category) => !rare.has(category)), infrequent: [...rare] }
+    // A hidden category that has its own column keeps it, because some models need a fixed number of them.
+    const own = all.filter((category) => !rare.has(category)).map((category, at) => (isHidden(category) ? `(hidden ${at})` : category))
+    return { own, infrequent: [...new Set(Array.from(rare, (category) => (isHidden(category) ? '(hidden)' : category)))] }
   },
 
   apply(column, fact, options) {
@@ -126,6 +142,7 @@ export class OneHotEncoder extends Transformer {
       handleUnknown: oneOf('ignore', 'infrequent_if_exist', 'error'),
       minFrequency: kinds.positive,
       maxCategories: kinds.count,
+      hideBelow: rowCounts,
     })
   }
 
@@ -205,8 +222,8 @@ function codesOfWords({ words }: ColumnInfo): ReadonlyMap<Category, number> | un
 /** The numeric key of a category in the graph. */
 function keyOf(category: Category, codes: ReadonlyMap<Category, number> | undefined): number {
   if (category === null) return missingKey
-  // A category from the option `categories` may not occur in the rows, so it gets an unused key.
-  return codes ? (codes.get(category) ?? -(2 ** 126)) : (category as number)
+  // A hidden category, or one from the option `categories`, may not occur in the rows. It gets an unused key.
+  return !codes && typeof category === 'number' ? category : (codes?.get(category) ?? -(2 ** 126))
 }
 
 /** The output position of each category. */

@@ -1,5 +1,5 @@
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
-import { type Categories, type Category, columnOfPlaces, categoryLists, encoding, lowerPlaces } from './one-hot-encoder.ts'
+import { type Categories, type Category, columnOfPlaces, categoryLists, encoding, lowerPlaces, rowCounts } from './one-hot-encoder.ts'
 import { elementKinds, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
@@ -17,6 +17,8 @@ export interface OrdinalEncoderOptions {
   readonly minFrequency?: number
   /** Maximum number of codes per column. The rarest categories share the last one. */
   readonly maxCategories?: number
+  /** Categories with fewer rows than this are not saved, and count as unknown. A list has one number for each column (default: 1). */
+  readonly hideBelow?: number | readonly number[]
   /** With `infrequent_if_exist`, a new category gets the code of the rare ones, if there are any (default: `use_encoded_value`). */
   readonly handleUnknown?: 'use_encoded_value' | 'infrequent_if_exist'
 }
@@ -26,8 +28,9 @@ const forPlaces = ({ handleUnknown }: OrdinalEncoderOptions) => (handleUnknown =
 const coding: Rule<OrdinalEncoderOptions, Categories> = {
   kind: 'OrdinalEncoder',
 
-  *learn(column, { handleUnknown: _, ...options }, place) {
-    const { own, infrequent } = yield* encoding.learn(column, options, place)
+  *learn(column, options, place) {
+    const { handleUnknown: _, ...shared } = options
+    const { own, infrequent } = yield* encoding.learn(column, { ...shared, ...forPlaces(options) }, place)
     // Missing values keep their own code, even if they are rare.
     return { own: infrequent.includes(null) ? [...own, null] : own, infrequent: infrequent.filter((category) => category !== null) }
   },
@@ -91,6 +94,7 @@ export class OrdinalEncoder extends Transformer {
       encodedMissingValue: number,
       minFrequency: kinds.positive,
       maxCategories: kinds.count,
+      hideBelow: rowCounts,
       handleUnknown: oneOf('use_encoded_value', 'infrequent_if_exist'),
     })
   }

@@ -9,6 +9,8 @@ import { OrdinalEncoder } from './ordinal-encoder.ts'
 import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
+import { hidesRowsOf, sharedFrom } from './private-values.ts'
+import { usualRowRules } from '../row-rules.ts'
 
 /** Maximum number of one-hot columns for one text column. */
 const mostCategories = 100
@@ -17,26 +19,41 @@ const mostCategories = 100
  * Returns unfitted default preprocessing for a table. It drops {@link idColumns}. By default, it fills and scales numbers, and one-hot
  * encodes categories into at most 100 columns each, where the rarest categories share one column.
  */
-export function plainPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded): ColumnTransformer {
+export function plainPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded, rules = usualRowRules): ColumnTransformer {
   const table = tableOf(rows)
   const ids = new Set(idColumns(table))
   const places = (holdsWords: boolean): number[] =>
     table.columns.flatMap(({ name, words }, at) =>
       (words !== undefined) === holdsWords && !ids.has(name) && !embedded?.columns.includes(at) ? [at] : [],
     )
-  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true)), ...embeddingSteps(takes, embedded)])
+  // A recommender answers with its users and items.
+  const hideBelow = takes !== 'codes' && hidesRowsOf(table, rules) ? places(true).map((at) => sharedFrom(table, at)) : undefined
+  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true), hideBelow), ...embeddingSteps(takes, embedded)])
 }
 
 /** The steps of {@link plainPreparation} for the numeric and the categorical columns at these positions. */
-export function preparationSteps(takes: Taken, numbers: readonly number[], words: readonly number[]): ColumnSteps[] {
+export function preparationSteps(
+  takes: Taken,
+  numbers: readonly number[],
+  words: readonly number[],
+  hideBelow?: readonly number[],
+): ColumnSteps[] {
+  const hiding = hideBelow && { hideBelow }
   if (takes === 'codes' || takes === 'codes and gaps')
     return [
       ['numbers', takes === 'codes' ? new SimpleImputer({ strategy: 'median' }) : 'passthrough', numbers],
-      ['words', new OrdinalEncoder(takes === 'codes' ? { encodedMissingValue: -2 } : {}), words],
+      ['words', new OrdinalEncoder(takes === 'codes' ? { encodedMissingValue: -2 } : { ...hiding }), words],
     ]
   return [
-    ['numbers', [new SimpleImputer(), takes === 'shares' ? new MinMaxScaler({ clip: true }) : new StandardScaler()], numbers],
-    ['words', new OneHotEncoder({ maxCategories: mostCategories }), words],
+    [
+      'numbers',
+      [
+        new SimpleImputer(),
+        takes === 'shares' ? new MinMaxScaler({ clip: true, ...(hiding && { hideExtremes: true }) }) : new StandardScaler(),
+      ],
+      numbers,
+    ],
+    ['words', new OneHotEncoder({ maxCategories: mostCategories, ...hiding }), words],
   ]
 }
 

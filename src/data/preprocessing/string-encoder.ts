@@ -1,5 +1,5 @@
 import { ConfigError } from '../../base/errors.ts'
-import { integerIn, oneOf } from '../../base/option-checks.ts'
+import { integerIn, kinds, oneOf } from '../../base/option-checks.ts'
 import { permutation } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import { type CrossFitOptions, type CrossFitted, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
@@ -11,7 +11,7 @@ import { distinctTexts, encodeColumn, projectMany } from './strings/encode-colum
 import { elementKinds, type LearnedColumn } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import { ridgeFitter, singularWeights } from './strings/directions.ts'
-import { commonHashes, hashGrams, type Projection, renumber } from './strings/grams.ts'
+import { commonHashes, commonTokens, hashGrams, type Projection, renumber } from './strings/grams.ts'
 import { lowerStrings } from './strings/lower-strings.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -25,6 +25,8 @@ export interface StringEncoderOptions extends CrossFitOptions {
   readonly nComponents?: number
   /** Maximum number of columns that estimate the target, up to 300. With 0, the target is not used (default: 16). */
   readonly maxScores?: number
+  /** Words and sequences in fewer different texts than this are not saved, and count as unknown (default: 1). */
+  readonly hideBelow?: number
 }
 
 const kind = 'StringEncoder'
@@ -74,9 +76,10 @@ function fitColumn(column: Column, target: FoldedTarget | undefined, options: St
   const { texts, places } = distinctTexts(column)
   const areLong = texts.reduce((sum, { length }) => sum + length, 0) > longText * texts.length
   const analyzer = chosen === 'auto' ? (areLong ? 'word' : 'char') : chosen
-  const ids = new Map<string, number>()
-  const rows = hashGrams(texts, analyzer, ids, mostTokens)
-  const { hashes, counts } = commonHashes(rows)
+  const least = Math.min(options.hideBelow ?? 1, texts.length)
+  const ids = least > 1 ? commonTokens(texts, analyzer, least, mostTokens) : new Map<string, number>()
+  const rows = hashGrams(texts, analyzer, ids, least > 1 ? 0 : mostTokens)
+  const { hashes, counts } = commonHashes(rows, least)
   renumber(rows, hashes)
   const rarity = new Float64Array(counts).map((count) => count && (Math.log(1 + texts.length / count) / Math.log(1 + texts.length)) ** 2)
 
@@ -127,6 +130,6 @@ function rounded(weights: Float64Array): number[] {
 export class StringEncoder extends Transformer {
   constructor(options: StringEncoderOptions = {}) {
     const known = { analyzer: oneOf('auto', 'char', 'word'), nComponents: integerIn(0, 300), maxScores: integerIn(0, 300) }
-    super([{ rule: stringEncoding, options }], { ...known, ...crossFitOptions })
+    super([{ rule: stringEncoding, options }], { ...known, hideBelow: kinds.count, ...crossFitOptions })
   }
 }

@@ -18,6 +18,8 @@ export interface TargetEncoderOptions extends CrossFitOptions {
   readonly smooth?: 'auto' | number
   /** Whether new categories, and those whose rows are all in one fold, share one mean (default: false). */
   readonly poolRare?: boolean
+  /** Categories with fewer rows than this are not saved, and count as unknown (default: 1). */
+  readonly hideBelow?: number
 }
 
 /** For each output column, `encodings` has the value of each category, and then that of new ones. */
@@ -64,8 +66,9 @@ function fitColumn(column: Column, target: FoldedTarget, options: TargetEncoderO
     const fix = "for a regression target, set targetType: 'continuous'"
     throw new DataError(faultText('TargetEncoder: the target has too many classes', `at most ${mostClasses}`, classes.length, fix))
   }
-  const categories = learnWhole(column, (whole) => encoding.learn(whole, {}, 0))
+  const categories = shownCategories(column, target, options)
   const { places, width } = encoding.places!(column, categories, {})
+  for (let row = places.indexOf(-1); row >= 0; row = places.indexOf(-1, row + 1)) places[row] = width
   const pooled = options.poolRare ? pooledPlaces(places, width, target) : undefined
   const groups = pooled ? places.map((place) => pooled[place]) : places
   const isSmallPool = pooled && momentsOf(target.values, target, numFolds, groups, width + 1).counts[width] < fewestPooled
@@ -88,6 +91,15 @@ function fitColumn(column: Column, target: FoldedTarget, options: TargetEncoderO
     ofFolds: outputs,
     readers: outputs.map((ofFolds) => (row) => ofFolds[folds[row]][places[row]]),
   }
+}
+
+function shownCategories(column: Column, target: FoldedTarget, { hideBelow }: TargetEncoderOptions): Categories {
+  const all = learnWhole(column, (whole) => encoding.learn(whole, {}, 0))
+  if (hideBelow === undefined) return all
+  // A value of a large table stands for many rows, and only the target knows their number.
+  const { places, width } = encoding.places!(column, all, {})
+  const { counts } = momentsOf(target.values, target, target.numFolds, places, width)
+  return { own: all.own.filter((category, place) => category === null || counts[place] >= hideBelow), infrequent: [] }
 }
 
 /** The place of each category, or `width` if no other fold can tell its mean. New categories have that place too. */
@@ -121,7 +133,7 @@ const smooth: Kind = { expected: '"auto" or a number of at least 0', fits: (valu
  */
 export class TargetEncoder extends Transformer {
   constructor(options: TargetEncoderOptions = {}) {
-    super([{ rule: targetEncoding, options }], { smooth, poolRare: kinds.flag, ...crossFitOptions })
+    super([{ rule: targetEncoding, options }], { smooth, poolRare: kinds.flag, hideBelow: kinds.count, ...crossFitOptions })
     if (options.shuffle === false && typeof (options.seed ?? options.randomState) === 'number')
       warn('TargetEncoder: seed has no effect without shuffle (pass shuffle: true)')
   }

@@ -210,3 +210,6 @@ export function* learnVocabulary(who: string, column: LearnedColumn, options: We
   const more = smoothIdf ? 1 : 0
   return { terms, idf: terms.map((term) => (useIdf ? Math.log((rows + more) / (inTexts[numbers.get(term)!] + more)) + 1 : 1)) }
 }
+
+/** The words of a text in any script. */
+export const wordsIn = (text: string): string[] => termsIn(text, { analyzer: 'multilingual' })

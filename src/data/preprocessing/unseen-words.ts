@@ -6,6 +6,7 @@ import { type TrainedColumns, rawColumns } from './column-block.ts'
 import { remembered } from './remembered.ts'
 import type { Note, RowCheck } from './row-notes.ts'
 import type { Part } from './rule.ts'
+import type { Categories } from './one-hot-encoder.ts'
 
 /** The number of new categories that the note names per column. */
 const namedWords = 3
@@ -20,8 +21,15 @@ interface UnseenCounts {
 }
 
 /** Whether a step encodes a new category by its spelling, or like the rare ones. */
-const guessesNew = ({ rule, options }: Part['steps'][number]): boolean =>
-  rule.takesTexts ?? (options as { handleUnknown?: string }).handleUnknown === 'infrequent_if_exist'
+const guessesNew = ({ rule, options, facts = [] }: Part['steps'][number], place: number): boolean =>
+  rule.takesTexts ??
+  ((options as { handleUnknown?: string }).handleUnknown === 'infrequent_if_exist' && (facts[place] as Categories).infrequent.length > 0)
+
+/** Whether a step has not saved some categories of training. */
+const hasHidden = ({ options, facts = [] }: Part['steps'][number], place: number): boolean => {
+  const { own = [], infrequent = [] } = ('hideBelow' in options ? facts[place] : {}) as Partial<Categories>
+  return [...own, ...infrequent].some((category) => String(category).startsWith('(hidden'))
+}
 
 /** The parts that have categories. Free text is split into words, so a new text is not a new category. */
 const partsWithCategories = remembered(({ columns: all, parts = rawColumns(all, true).parts! }: TrainedColumns) =>
@@ -98,10 +106,22 @@ export class UnseenWords implements RowCheck<UnseenCounts> {
     return words.size < namedWords + countedWords ? words : undefined
   }
 
+  /** Whether a step of a column with new categories passes a test. */
+  #someStep(test: (step: Part['steps'][number], place: number) => boolean): boolean {
+    const { parts = [], columns: all } = this.#like
+    return parts.some(({ columns, steps }) =>
+      columns.some((at, place) => this.#words.has(all[at].name) && steps.some((step) => test(step, place))),
+    )
+  }
+
   /** The columns are sorted, so that the note does not depend on the sizes of the blocks. */
   notes(): Note[] {
     if (this.#unseenRows === 0) return []
-    const [kind, reason] = this.#isOfSites ? ['unknown', 'were rare or absent at the sites'] : ['new', 'did not occur in training']
+    const [kind, reason] = this.#isOfSites
+      ? ['unknown', 'were rare or absent at the sites']
+      : this.#someStep(hasHidden)
+        ? ['unknown', 'were rare or absent in training']
+        : ['new', 'did not occur in training']
     const categories = [...this.#words.keys()].sort().map((name) => {
       const words = this.#words.get(name)!
       const more =
@@ -110,10 +130,7 @@ export class UnseenWords implements RowCheck<UnseenCounts> {
     })
     const columns = [...categories, ...[...this.#gaps].sort().map((name) => `${name} is empty`)]
     const rows = `${formatCount(this.#unseenRows)} of ${formatCount(this.#rows)} rows`
-    const isEncoded = this.#like.parts?.some(
-      ({ columns, steps }) => steps.some(guessesNew) && columns.some((at) => this.#words.has(this.#like.columns[at].name)),
-    )
-    const how = isEncoded ? 'like similar, rare or unknown categories' : 'as if no known category applied'
+    const how = this.#someStep(guessesNew) ? 'like similar, rare or unknown categories' : 'as if no known category applied'
     return [{ message: `${rows} have values that ${reason}, and are predicted ${how}: ${columns.join('; ')}` }]
   }
 }

@@ -11,6 +11,8 @@ import { tableOf } from '../../data/preprocessing/table.ts'
 import { TfidfVectorizer } from '../../data/preprocessing/tfidf-vectorizer.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { ColumnLayout } from './families.ts'
+import { sharedFrom } from '../../data/preprocessing/private-values.ts'
+import { termsIn } from '../../data/preprocessing/terms.ts'
 
 /** The first step of every model of a search, and the kinds of the columns that it produces. */
 export interface Encoding {
@@ -43,10 +45,18 @@ export function encodeTable(data: Dataset, embedded?: Embedded): Encoding {
   const [numbers, words] = [others.filter((at) => !table.columns[at].words), others.filter((at) => table.columns[at].words)]
   if (others.length + texts.length === 0 && !embedded)
     throw new DataError(`autofit: ${data.name} has no column to learn from — expected at least one that is not an id`)
-  const weighting = (): TfidfVectorizer => new TfidfVectorizer({ maxFeatures: Math.floor(mostWords / texts.length), sublinearTf: true })
-  const ofTexts = texts.map((at): ColumnSteps => [`text ${at}`, weighting(), [at]])
+  const weighting = (at: number): TfidfVectorizer => {
+    const minDf = sharedFrom(table, at, (text) => termsIn(text, {}))
+    return new TfidfVectorizer({ maxFeatures: Math.floor(mostWords / texts.length), sublinearTf: true, minDf })
+  }
+  const ofTexts = texts.map((at): ColumnSteps => [`text ${at}`, weighting(at), [at]])
   const encoder = new ColumnTransformer([
-    ...preparationSteps('codes and gaps', numbers, words),
+    ...preparationSteps(
+      'codes and gaps',
+      numbers,
+      words,
+      words.map((at) => sharedFrom(table, at)),
+    ),
     ...ofTexts,
     ...embeddingSteps('codes and gaps', embedded),
   ])

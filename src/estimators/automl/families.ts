@@ -54,6 +54,8 @@ export interface Family {
   options?(candidate: Candidate, shape: TableShape): Candidate
   /** The time of a fit grows with the square of the rows, or that of a prediction grows with the training rows. */
   readonly isQuadratic?: true
+  /** The model consists of training rows, so it is tried only if the user names it. */
+  readonly keepsRows?: true
 }
 
 const logScale = (low: number, high: number) => ({ low, high, log: true })
@@ -61,14 +63,25 @@ const logCount = (low: number, high: number) => ({ low, high: Math.max(low, Math
 const losses = ['squaredError', 'poisson']
 const scaling = ['standard', 'range']
 
+/** A leaf of one row would store the target of that row. */
+const smallestLeaf = (classes: number): number => (classes > 0 ? 1 : 2)
+
 const forest = (starts: readonly (readonly [features: number, leaf: number])[]): Family => ({
   starts: ({ width, classes }) => [
-    { maxFeatures: classes > 0 ? Math.min(1, 1 / Math.sqrt(width)) : 0.4, minSamplesLeaf: 1, ...(classes > 0 && { criterion: 'gini' }) },
-    ...starts.map(([maxFeatures, minSamplesLeaf]) => ({ maxFeatures, minSamplesLeaf, ...(classes > 0 && { criterion: 'entropy' }) })),
+    {
+      maxFeatures: classes > 0 ? Math.min(1, 1 / Math.sqrt(width)) : 0.4,
+      minSamplesLeaf: smallestLeaf(classes),
+      ...(classes > 0 && { criterion: 'gini' }),
+    },
+    ...starts.map(([maxFeatures, leaf]) => ({
+      maxFeatures,
+      minSamplesLeaf: Math.max(leaf, smallestLeaf(classes)),
+      ...(classes > 0 && { criterion: 'entropy' }),
+    })),
   ],
   space: ({ width, classes, rows }) => ({
     maxFeatures: { low: Math.min(0.1, 1 / Math.sqrt(width)), high: width > 200 ? 0.2 : 1 },
-    minSamplesLeaf: logCount(1, Math.min(32, rows / 50)),
+    minSamplesLeaf: logCount(smallestLeaf(classes), Math.min(32, rows / 50)),
     ...(classes > 0 && { criterion: ['gini', 'entropy'] }),
   }),
   options: (candidate, { rows }) => ({ ...candidate, nEstimators: rows < 5000 ? 200 : 100 }),
@@ -150,6 +163,7 @@ export const families: Readonly<Record<string, Family>> = {
   },
   svm: {
     isQuadratic: true,
+    keepsRows: true,
     starts: ({ classes }) => {
       const more = { scaling: 'standard', ...(classes === 0 && { epsilon: 0.2 }) }
       return [
@@ -175,6 +189,7 @@ export const families: Readonly<Record<string, Family>> = {
   'random-forest': forest([[0.3, 4]]),
   'k-neighbors': {
     isQuadratic: true,
+    keepsRows: true,
     starts: ({ rows }) => [
       { nNeighbors: Math.max(1, Math.min(15, Math.floor(rows / 10))), weights: 'distance', p: 2, scaling: 'standard' },
     ],

@@ -26,7 +26,7 @@ it.each([
   [1999, false],
   [2000, true],
 ])('gives a linear model of values the columns of words for %i rows: %s', (length, hasWords) => {
-  const records = Array.from({ length }, (_, at) => ({ note: `this is note ${at}`, y: at / 9 }))
+  const records = Array.from({ length }, (_, at) => ({ note: `note a${at >> 1} b${(at + 1) >> 1}`, y: at / 9 }))
   const rows = fromRecords(records, { target: 'y' })
   const { train } = new PreparedFolds({ cacheBytes: 0 }).get('a', 'sparse', () => ({ train: rows, test: rows }))
   expect(train.features.shape[1]! > 1000).toBe(hasWords)

@@ -46,7 +46,7 @@ export interface SearchSetup extends Omit<SearchRequest, 'columns' | 'isPositive
 
 /** The ids of the estimators that are searched by default. */
 export function defaultEstimators(task: 'classes' | 'values'): string[] {
-  return Object.keys(families).filter((id) => estimatorFor(id, task) !== undefined)
+  return Object.keys(families).filter((id) => !families[id].keepsRows && estimatorFor(id, task) !== undefined)
 }
 
 /** The `site` of `automl-autofit`. */

@@ -5,6 +5,7 @@ import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { Pipeline } from '../pipeline.ts'
+import { personColumns } from '../../data/preprocessing/private-values.ts'
 
 /** How a fit has used one column of the user's table. */
 export interface ColumnUse {
@@ -28,7 +29,8 @@ export function columnUses(
     const { words } = table.columns[at]
     if (used?.has(at) !== false) return { column: nameOf(name), use: kind !== 'id' ? kind : words ? 'text' : 'number' }
     const flag = `${words ? '--categorical' : '--numeric'} ${shellWord(String(train.columnNumbers?.[at] ?? name))}`
-    return dropped(nameOf(name), kind === 'id' ? `${reason}; to use it, add ${flag}` : (reason ?? 'this model does not use it'))
+    const identifies = kind === 'id' ? reason : personColumns(table).includes(at) && 'it identifies persons'
+    return dropped(nameOf(name), identifies ? `${identifies}; to use it, add ${flag}` : (reason ?? 'this model does not use it'))
   })
   return [
     ...features,

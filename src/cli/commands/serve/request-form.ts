@@ -2,6 +2,7 @@
 import { askedColumns } from '../../../data/preprocessing/column-block.ts'
 import type { ColumnInfo } from '../../../data/preprocessing/table.ts'
 import type { Inputs } from '../../../nn/inference/answerer.ts'
+import { identifiesPersons } from '../../../data/preprocessing/private-values.ts'
 
 export interface RequestForm {
   /** Each input is a column, or all numbers of a row. */
@@ -49,7 +50,9 @@ export function withQuery(form: RequestForm, inputs: Inputs, within: string | un
   }
 }
 
-function exampleCell({ words, date }: ColumnInfo): string | number {
+function exampleCell(column: ColumnInfo): string | number {
+  const { words, date } = column
   if (date) return date === 'time' ? '12:00' : '2026-01-31'
-  return words ? (words[0] ?? '') : 0
+  if (!words) return 0
+  return identifiesPersons(column, () => words.keys()) ? 'a name' : (words.find((word) => !/^\(.*hidden.*\)$/.test(word)) ?? '')
 }

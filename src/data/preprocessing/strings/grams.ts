@@ -36,17 +36,43 @@ export interface Grams {
 export const asciiForm: TokenForm = { letter: /[a-z]/, shortest: 1, sign: /[^ \t\r\n]/ }
 const asciiTokensOf = remembered((_ids: object) => new AsciiTokens(asciiForm))
 
-/** @param ids - The number of each token. New tokens are added until it has `mostTokens`. */
-export function hashGrams(texts: readonly string[], analyzer: Analyzer, ids: Map<string, number>, mostTokens = 0): Grams {
-  const { pattern, longest } = analyzers[analyzer]
+/** Returns a function that gives the numbers of the tokens in a text, or a text whose characters are the tokens. */
+function tokenizer(analyzer: Analyzer, ids: Map<string, number>, mostTokens: number) {
   const add = (token: string): number => (ids.size < mostTokens ? ids.set(token, tokenIds.first + ids.size).get(token)! : tokenIds.unknown)
   const idOf = (token: string): number => ids.get(token) ?? add(token)
   const words = analyzer === 'word' && asciiTokensOf(ids)
-  /** The numbers of the tokens, or a text whose characters are the tokens. */
   const tokensIn = (text: string): string | readonly number[] => {
-    if (beyondAscii.test(text)) return matchesOf(pattern, text.normalize()).map((token) => idOf(token.toLowerCase()))
+    if (beyondAscii.test(text)) return matchesOf(analyzers[analyzer].pattern, text.normalize()).map((token) => idOf(token.toLowerCase()))
     return words ? words.numbersIn(text, idOf) : text.toLowerCase()
   }
+  return { tokensIn, idOf }
+}
+
+/** Numbers the tokens that occur in at least `least` texts. They are sorted, because the order of appearance would spell the first texts. */
+export function commonTokens(texts: readonly string[], analyzer: Analyzer, least: number, mostTokens: number): Map<string, number> {
+  const all = new Map<string, number>()
+  const mostSeen = 4 * mostTokens
+  const { tokensIn, idOf } = tokenizer(analyzer, all, mostSeen)
+  const [counts, seenUntil] = [new Int32Array(tokenIds.first + mostSeen), new Int32Array(tokenIds.first + mostSeen)]
+  const ofAscii: number[] = Array(128).fill(0)
+  for (let next = 1; next <= texts.length; next++) {
+    const tokens = tokensIn(texts[next - 1])
+    for (let at = 0; at < tokens.length; at++) {
+      if (typeof tokens === 'string') ofAscii[tokens.charCodeAt(at)] ||= idOf(tokens[at])
+      const id = typeof tokens === 'string' ? ofAscii[tokens.charCodeAt(at)] : tokens[at]
+      if (seenUntil[id] < next) counts[id]++
+      seenUntil[id] = next
+    }
+  }
+  const common = [...all].filter(([, id]) => counts[id] >= least).slice(0, mostTokens)
+  const sorted = common.map(([token]) => token).sort()
+  return new Map(sorted.map((token, at) => [token, tokenIds.first + at]))
+}
+
+/** @param ids - The number of each token. New tokens are added until it has `mostTokens`. */
+export function hashGrams(texts: readonly string[], analyzer: Analyzer, ids: Map<string, number>, mostTokens = 0): Grams {
+  const { longest } = analyzers[analyzer]
+  const { tokensIn, idOf } = tokenizer(analyzer, ids, mostTokens)
   const [starts, scales] = [new Int32Array(texts.length + 1), new Float64Array(texts.length)]
   const expected = texts.reduce((sum, { length }) => sum + longest * (2 + (analyzer === 'char' ? length : length >> 2)), 0)
   const grams = new GrowableArray('int32', Math.min(expected, 2 ** 26))
@@ -80,8 +106,11 @@ function hashSequences(tokens: Int32Array, length: number, longest: number, into
   return into.subarray(0, count)
 }
 
-/** The hashes that occur in the most texts, and the numbers of those texts. The first entry, −1, stands for all other hashes. */
-export function commonHashes({ starts, grams }: Grams): { readonly hashes: number[]; readonly counts: number[] } {
+/**
+ * The hashes that occur in the most texts, and the numbers of those texts. The first entry, −1, stands for all other hashes.
+ * @param least - Above 1, rarer hashes are left out, and the others are sorted as in {@link commonTokens}
+ */
+export function commonHashes({ starts, grams }: Grams, least = 1): { readonly hashes: number[]; readonly counts: number[] } {
   const [counts, seenUntil] = [new Int32Array(numHashes), new Int32Array(numHashes)]
   const found: number[] = []
   for (let next = 1; next < starts.length; next++)
@@ -90,8 +119,8 @@ export function commonHashes({ starts, grams }: Grams): { readonly hashes: numbe
       if (seenUntil[hash] < next && counts[hash]++ === 0) found.push(hash)
       seenUntil[hash] = next
     }
-  const order = new Int32Array(found)
-  if (found.length > mostKept) sortByKey(new Uint32Array(order.map((hash) => ~counts[hash])), order)
+  const order = least > 1 ? new Int32Array(found.filter((hash) => counts[hash] >= least)).sort() : new Int32Array(found)
+  if (order.length > mostKept) sortByKey(new Uint32Array(order.map((hash) => ~counts[hash])), order)
   const kept = Array.from(order.subarray(0, mostKept))
   return { hashes: [-1, ...kept], counts: [0, ...kept.map((hash) => counts[hash])] }
 }
