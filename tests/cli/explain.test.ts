@@ -52,7 +52,7 @@ it('finds the effects of a flag and a category that 100 random rows lack', async
     expect(partialDependence[0]).toMatchObject({ values: [0, 1], average: [expect.closeTo(0, 0), expect.closeTo(100, 0)] })
   }
   const { rare: _, ...older } = JSON.parse(readFileSync(at('cars/background.json'), 'utf8'))
-  writeFileSync(at('cars/background.json'), JSON.stringify(older))
+  writeFileSync(at('cars/background.json'), JSON.stringify({ ...older, version: 1 }))
   expect((await tutti('explain', at('cars'))).stderr).toContain('only one value of recall, kind')
 })
 

@@ -33,11 +33,11 @@ beforeAll(async () => {
   fit = await json('fit', old, ...linear, '--out', model)
 })
 
-it('scores held-out and later edges, and shows pairs in the report', async () => {
+it('scores held-out and later edges, and shows pairs on request', async () => {
   expect(fit).toMatchObject({ task: 'links', verdict: { code: 'better' } })
   expect(fit.rocAuc).toBeGreaterThan(0.85)
-  expect(readFileSync(join(model, 'report.html'), 'utf8')).toMatch(/ROC AUC.*Missed links.*&[^;]+;club/s)
-  const scores = await json('evaluate', model, later, '--out', at('scores'))
+  const scores = await json('evaluate', model, later, '--save-rows', '--out', at('scores'))
+  expect(readFileSync(at('scores/report.html'), 'utf8')).toMatch(/ROC AUC.*Missed links.*&[^;]+;club/s)
   expect(scores.rocAuc).toBeGreaterThan(0.85)
   expect(scores.notes.join()).toContain('a known or repeated edge')
 })

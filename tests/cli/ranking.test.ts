@@ -42,9 +42,10 @@ beforeAll(async () => {
 })
 afterEach(() => vi.unstubAllEnvs())
 
-it('scores held-out queries, and shows them in the report', () => {
+it('scores held-out queries, and shows them on request', async () => {
   expect(fit).toMatchObject({ task: 'ranking', queries: 8, testRows: 240, ndcg10: expect.closeTo(1), verdict: { code: 'better' } })
-  expect(readFileSync(join(model, 'report.html'), 'utf8')).toMatch(/NDCG@10.*The worst queries.*9007199254740993\d\d/s)
+  await json('evaluate', model, table, '--save-rows', '--out', at('queries'))
+  expect(readFileSync(at('queries/report.html'), 'utf8')).toMatch(/NDCG@10.*The worst queries.*9007199254740993\d\d/s)
 })
 
 it.each(['', '2000'])('reads qid of LIBSVM, with TUTTI_SCRATCH_ABOVE=%s', async (bytes) => {

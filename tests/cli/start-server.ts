@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
 import { expect } from 'vitest'
 
 /** Starts `tutti serve` on a free port. The caller kills `child`. */
 export async function serve(...args: string[]) {
-  const child = spawn(process.execPath, ['dist/cli/main.js', 'serve', ...args, '--port', '0', '--json'], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, '../../dist/cli/main.js'), 'serve', ...args, '--port', '0', '--json'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   })
   const { url, error } = JSON.parse(String((await once(child.stdout, 'data'))[0]))

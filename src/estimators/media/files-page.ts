@@ -1,4 +1,4 @@
-/** The report about a model of files: its scores, some usual results, and its worst mistakes. */
+/** The report about a model of files: its scores and, on request, some usual results and its worst mistakes. */
 import { BackendError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { capital, formatMetric, formatNumber, grouped, metricTitle } from '../../base/text/format.ts'
@@ -12,7 +12,7 @@ import type { Labels } from '../../data/media/targets/target-kind.ts'
 import { type Answerer, type FileInputs, notesFor } from '../../nn/inference/answerer.ts'
 import { confusionMatrix } from '../charts/confusion-matrix.ts'
 import { findingsPage, type Frame } from '../trust/report/findings.ts'
-import { figure, figures, table, tiles } from '../trust/report/parts.ts'
+import { figure, figures, table, tiles, withoutExamples } from '../trust/report/parts.ts'
 import { type ClassPair, judges } from './judges.ts'
 import { colourOf, filmStrip, markedPhoto, spectrogram } from './pictures.ts'
 import type { ScoredFiles } from './score-files.ts'
@@ -33,14 +33,14 @@ const photoSide = 440
 export async function filesPage(
   model: Answerer,
   scored: ScoredFiles,
-  { name, ...frame }: Pick<Frame, 'command' | 'origin'> & { readonly name: string },
+  { name, ...frame }: Pick<Frame, 'command' | 'origin' | 'showsRows'> & { readonly name: string },
 ): Promise<string> {
   const { kind, scores, rows } = scored
-  const ranked = rows.toSorted((a, b) => b.error - a.error)
+  const ranked = frame.showsRows ? rows.toSorted((a, b) => b.error - a.error) : []
   const worst = ranked.slice(0, shownFiles).filter(({ error }) => error > 0)
   const { target } = (model.inputs as FileInputs).media
   const end = html`${tiles(scores.map((score) => [capital(metricTitle(score.name)), formatMetric(score.name, score.value), score.meaning]))}
-${target?.kind === 'mask' && legend(target)}
+${frame.showsRows ? target?.kind === 'mask' && legend(target) : withoutExamples}
 ${await gallery('Usual results', model, evenSample(ranked.slice(worst.length), shownFiles).reverse())}
 ${await gallery('The worst mistakes', model, worst)}
 ${classSection(scored)}`

@@ -10,7 +10,8 @@ import type { Verdict } from './verdict.ts'
 import { mean } from '../../base/statistics.ts'
 import { datePart } from '../../data/dates/date-parts.ts'
 import { upTo } from '../../base/up-to.ts'
-import { termsIn } from '../../data/preprocessing/terms.ts'
+import { type Blurrer, blurrerOf, sharedFrom } from '../../data/preprocessing/private-values.ts'
+import { wordsIn } from '../../data/preprocessing/terms.ts'
 
 /** One of the columns on which the predictions depend most. */
 export interface Driver {
@@ -62,9 +63,19 @@ async function effectOf(model: Explainable, rows: Dataset, column: string, maxSa
   if (at < 0 || (rows.featureNames?.lastIndexOf(column) ?? at) !== at) return undefined
   if (hasArbitraryValues(table, at)) return await tellingWords(model, evenSample(rows, 1000), at)
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
-  return columns[at].date
-    ? await calendarCurve(model, evenSample(rows, 1000), at)
-    : strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples }), column)
+  if (columns[at].date) return await calendarCurve(model, evenSample(rows, 1000), at)
+  const curve = strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples }), column)
+  return curve && blurredCurve(curve, blurrerOf(tableOf(evenSample(rows, 1000)), at))
+}
+
+/** The report is saved, so it must not name the value of a single row. */
+function blurredCurve(curve: Dependence, { shows, number }: Blurrer): Dependence | undefined {
+  const points = curve.values
+    .keys()
+    .filter((at) => typeof curve.values[at] !== 'string' || shows(curve.values[at]))
+    .toArray()
+  const values = points.map((at) => (typeof curve.values[at] === 'number' ? number(curve.values[at]) : curve.values[at]))
+  return points.length === 0 ? undefined : { ...curve, values, average: points.map((at) => curve.average[at]) }
 }
 
 const partNames = {
@@ -112,9 +123,10 @@ async function tellingWords(model: Explainable, rows: Dataset, at: number): Prom
   const [table, width, predictions] = [tableOf(rows), outputWidth(outputs), await outputs.of(rows)]
   const rowsWith = new Map<string, number[]>()
   for (const [row, code] of table.read(at, 0, rows.rows).entries())
-    for (const word of new Set(termsIn(table.columns[at].words?.[code] ?? '', { analyzer: 'multilingual' })))
+    for (const word of new Set(wordsIn(table.columns[at].words?.[code] ?? '')))
       (rowsWith.get(word) ?? rowsWith.set(word, []).get(word)!).push(row)
-  const common = [...rowsWith].filter(([, { length }]) => length >= fewestRows && length < rows.rows)
+  const least = Math.max(fewestRows, sharedFrom(table, at, wordsIn))
+  const common = [...rowsWith].filter(([, { length }]) => length >= least && length < rows.rows)
   const effects = (width === 2 ? [1] : upTo(width)).flatMap((output) => {
     const values = upTo(rows.rows).map((row) => predictions[row * width + output])
     const middle = mean(values)

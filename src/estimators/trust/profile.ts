@@ -14,14 +14,16 @@ import { isDated } from '../../data/preprocessing/cell-formats.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
 import { profileFormat } from '../../stored/fit-results.ts'
 import { upgradedIfOwn } from '../../stored/format.ts'
+import { type Blurrer, blurrerOf, coarse, coarseRange, fewestShown, identifiesPersons } from '../../data/preprocessing/private-values.ts'
+import { sumOf } from '../../base/sums.ts'
 
-/** The distribution of one column. `words` has only its most frequent categories. */
+/** The distribution of one column. `words` has only its most frequent categories, and none of a single row or person. */
 export interface ColumnProfile extends ColumnInfo {
   /** The position among the features. */
   readonly at: number
   /** The name for messages. */
   readonly label: string
-  /** For numbers: the smallest and the largest value. */
+  /** For numbers: the smallest and the largest value, rounded outwards. */
   readonly range?: readonly [least: number, most: number]
   /** For numbers: the upper end of each bin except the last, ascending. */
   readonly edges?: readonly number[]
@@ -46,6 +48,8 @@ export interface Profile {
   readonly weight?: string | undefined
   /** Notes for all predictions, whatever their rows. */
   readonly notes?: readonly Warning[]
+  /** Whether it has the exact values of single rows. */
+  readonly isExact?: true
   readonly columns: readonly ColumnProfile[]
 }
 
@@ -84,7 +88,7 @@ export function namesOf(data: Dataset): Profile {
 
 /** Summarises the columns of a table. It leaves out ids, unique texts and numbers that count time, because new rows are expected to have new ones. */
 export function profileOf(data: Dataset, unused: ReadonlySet<string> = new Set()): Profile {
-  const { columns } = sampleColumns(data)
+  const { columns, table } = sampleColumns(data)
   const ranges = columns.length === 0 ? [] : columnRanges(data)
   const isUnique = ({ words, values }: SampledColumn): boolean =>
     words !== undefined && new Set(values).size >= Math.max(wordBins, 0.9 * values.length)
@@ -93,22 +97,29 @@ export function profileOf(data: Dataset, unused: ReadonlySet<string> = new Set()
   return {
     ...namesOf(data),
     rows: columns[0]?.values.length ?? 0,
-    columns: compared.map((column) => (column.words ? ofWords(column, column.words) : ofNumbers(column, ranges[column.at]))),
+    columns: compared.map((column) => {
+      const blurrer = blurrerOf(table!, column.at)
+      return column.words ? ofWords(column, column.words, blurrer) : ofNumbers(column, ranges[column.at], blurrer)
+    }),
   }
 }
 
-function ofNumbers({ values, key: _, ...column }: SampledColumn, range: readonly [number, number]): ColumnProfile {
+function ofNumbers({ values, key: _, ...column }: SampledColumn, range: readonly [number, number], { number }: Blurrer): ColumnProfile {
   const sorted = values.filter(Number.isFinite).sort()
   const deciles = Array.from({ length: numberBins - 1 }, (_unused, at) => sorted[Math.floor(((at + 1) * sorted.length) / numberBins)])
   // The edges lie slightly above the values, so that a value stays in its bin if it is read with another precision.
-  const edges = sorted.length === 0 ? [] : [...new Set(deciles)].map((edge) => edge + 1e-7 * Math.abs(edge))
-  return { ...column, ...(range[0] < range[1] && { range }), edges, shares: sharesOf({ edges }, values) }
+  const edges =
+    sorted.length === 0 ? [] : [...new Set(deciles.map(number))].sort((a, b) => a - b).map((edge) => edge + 1e-7 * Math.abs(edge))
+  return { ...column, ...(range[0] < range[1] && { range: coarseRange(...range) }), edges, shares: sharesOf({ edges }, values) }
 }
 
-function ofWords({ values, key: _, ...column }: SampledColumn, all: readonly string[]): ColumnProfile {
+function ofWords({ values, key: _, ...column }: SampledColumn, all: readonly string[], { shows }: Blurrer): ColumnProfile {
   const counts = new Map<number, number>()
   for (const code of values) if (!Number.isNaN(code)) counts.set(code, (counts.get(code) ?? 0) + 1)
-  const frequent = [...counts.keys()].sort((a, b) => counts.get(b)! - counts.get(a)!).slice(0, wordBins)
+  const frequent = [...counts.keys()]
+    .filter((code) => shows(all[code]))
+    .sort((a, b) => counts.get(b)! - counts.get(a)!)
+    .slice(0, wordBins)
   const words = frequent.map((code) => all[code])
   const places = new Map(frequent.map((code, at) => [code, at]))
   const codes = values.map((code) => (Number.isNaN(code) ? code : (places.get(code) ?? words.length)))
@@ -142,4 +153,29 @@ export function readProfile(modelPath: string): Profile | undefined {
   const { columns, notes = [] } = found ?? {}
   const isWhole = Array.isArray(columns) && columns.every(isColumn) && Array.isArray(notes) && notes.every(isNote)
   return isWhole ? (found as Profile) : undefined
+}
+
+/** Removes the values of single rows from a profile of a version up to 0.5.0. @returns whether it was one */
+export function cleanProfile(dir: string, unused: ReadonlySet<string>): boolean {
+  const { isExact, ...profile } = readProfile(join(dir, 'model.onnx')) ?? ({} as Profile)
+  if (!isExact) return false
+  const used = profile.columns.filter((column) => !unused.has(column.name) && !identifiesPersons(column, () => column.words?.keys() ?? []))
+  saveProfile(dir, { ...profile, columns: used.map((column) => (column.words ? withoutRareWords(column, profile.rows) : rounded(column))) })
+  return true
+}
+
+/** The words are sorted by their shares, and the rare ones move into the last bin. */
+function withoutRareWords({ words, shares, ...column }: ColumnProfile, rows: number): ColumnProfile {
+  const kept = words!.filter((_, at) => Math.round(shares[at + 1] * rows) >= fewestShown)
+  return { ...column, words: kept, shares: [...shares.slice(0, kept.length + 1), sumOf(shares.slice(kept.length + 1))] }
+}
+
+/** An edge moves up by at most a tenth of its next bin, so the shares stay nearly right. */
+function rounded({ range, edges = [], ...column }: ColumnProfile): ColumnProfile {
+  const gapAfter = (at: number): number => (edges[at + 1] ?? range?.[1] ?? edges[at]) - edges[at]
+  const gapBefore = (at: number): number => edges[at] - (edges[at - 1] ?? range?.[0] ?? edges[at])
+  const moved = edges.map((edge, at) =>
+    coarse(edge, Math.min(...[gapBefore(at), gapAfter(at)].filter((gap) => gap > 1e-6 * Math.abs(edge))), Math.ceil),
+  )
+  return { ...column, ...(range && { range: coarseRange(...range) }), edges: moved }
 }

@@ -3,7 +3,7 @@ import { changeDataset } from '../../data/make-dataset.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
 import { takeOf } from '../../data/rows/take.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
-import { type Column, tableOf } from '../../data/preprocessing/table.ts'
+import { type Column, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { word } from '../../base/rng.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import type { Split } from '../../data/splits/over-splits.ts'
@@ -79,7 +79,11 @@ export function isCheckable({ features }: Dataset): boolean {
 }
 
 /** Samples the rows of a table, and returns their targets and all columns except those that only identify the rows. */
-export function sampleColumns(data: Dataset): { readonly columns: readonly SampledColumn[]; readonly target?: ArrayLike<number> } {
+export function sampleColumns(data: Dataset): {
+  readonly columns: readonly SampledColumn[]
+  readonly target?: ArrayLike<number>
+  readonly table?: Table
+} {
   if (!isCheckable(data)) return { columns: [] }
   const some = evenSample(rowsAtHand(data), checkedRows(widthOf(data)))
   const table = tableOf(some)
@@ -90,5 +94,5 @@ export function sampleColumns(data: Dataset): { readonly columns: readonly Sampl
     const names = number === undefined ? { label: column.name, key: column.name } : { label: `column ${number}`, key: String(number) }
     return [{ ...column, ...names, at, values: table.read(at, 0, some.rows) }]
   })
-  return { columns, ...(some.target?.shape.length === 1 && { target: some.target.values }) }
+  return { columns, table, ...(some.target?.shape.length === 1 && { target: some.target.values }) }
 }

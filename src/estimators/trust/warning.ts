@@ -21,6 +21,16 @@ export interface Warning {
   readonly message: string
 }
 
+const withoutValues: Partial<Record<Warning['code'], string>> = {
+  'extreme-values': 'has extreme values, which can dominate a model and its score',
+  drift: 'differs strongly between the training rows and the scored rows',
+}
+
+/** The message for a saved report. Some messages quote values of single rows, which only the terminal shows. */
+export function savedMessage({ code, column, message }: Warning): string {
+  return withoutValues[code] ? `${column} ${withoutValues[code]}. The output of the command names the values.` : message
+}
+
 /** Formats a warning as one line for a terminal. */
 export function warningText({ message }: Warning): string {
   return `warning: ${shownText(message)}`

@@ -19,7 +19,7 @@ import type { EvaluateFlags } from './evaluate.ts'
 import { deviceFlags } from '../../options/device-flags.ts'
 
 const applying = [
-  ...['target', 'rows', 'out', 'json', 'quiet', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
+  ...['target', 'rows', 'out', 'saveRows', 'json', 'quiet', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
   ...deviceFlags,
   ...workerFlags.map(({ name }) => name),
 ]
@@ -64,7 +64,7 @@ export async function evaluateFiles(
   const unknown = scored.classes?.flatMap((each) => (known.includes(each.name) ? [] : each.name)) ?? []
   if (unknown.length > 0) note(`the model does not know these classes, so they count as mistakes: ${listed(unknown)}`)
   const origin = shownText(`The model ${model.name} was scored on ${counted(scored.rows.length, test ? 'test file' : 'file')} of ${name}.`)
-  replaceFile(report, Buffer.from(await filesPage(model, scored, { command: 'evaluate', name, origin })))
+  replaceFile(report, Buffer.from(await filesPage(model, scored, { command: 'evaluate', name, origin, showsRows: flags.saveRows })))
   const scores = Object.fromEntries(scored.scores.map((score) => [score.name, score.value]))
   const lines = scored.scores.map((score) => [metricTitle(score.name), formatMetric(score.name, score.value)] as const)
   output.result(

@@ -49,7 +49,7 @@ export async function evaluateOrder(opened: Opened, paths: Paths, command: Comma
   const findings = { order, warnings, notes: said.notes, verdict: orderVerdict(order, warnings), importances: [] }
   const scored = hasLinks ? counted(order.size, 'new edge') : counted(order.rows, 'row')
   const origin = `The model ${basename(from)} was scored on ${scored} of ${basename(file)}.`
-  const frame = { title: orderTitle(order, basename(file)), target: undefined, origin }
+  const frame = { title: orderTitle(order, basename(file)), target: undefined, origin, showsRows: flags.saveRows }
   reportEvaluation(findings, frame, { model: opened.answerer.name, report }, output)
 }
 

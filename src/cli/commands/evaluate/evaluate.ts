@@ -23,6 +23,7 @@ export interface EvaluateFlags extends Omit<FileReading, 'device'>, GroupFlags, 
   readonly rows?: number
   readonly generate?: boolean
   readonly tokens?: number
+  readonly saveRows?: boolean
 }
 
 /** `tutti evaluate` scores a saved model on rows whose targets are known. */
@@ -47,6 +48,7 @@ export const addEvaluate: AddCommand = (program, context) => {
     )
     .option('--weight <column>', 'column with the weight of each row in the scores')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
+    .option('--save-rows', 'let the report show single rows, such as pictures of the worst mistakes')
   addReadingFlags(addDeviceFlags(command)).option('--json', 'print one JSON document')
   addOptions(command, workerFlags)
     .optionsGroup('Models that write text:')

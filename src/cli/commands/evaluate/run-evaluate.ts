@@ -72,6 +72,6 @@ export async function runEvaluate(from: string, file: string, command: Command, 
   const weighted = weight === undefined ? '' : `, weighted by ${weight}`
   const skipped = skippedRows > 0 ? ` This leaves out ${counted(skippedRows, 'row')} without a target.` : ''
   const origin = `The model ${basename(from)} was scored on ${counted(rows, 'row')} of ${basename(file)}${weighted}.${skipped}`
-  const frame = { title: `Predicting ${target} in ${basename(file)}`, target, origin, meanOf: 'these rows' }
+  const frame = { title: `Predicting ${target} in ${basename(file)}`, target, origin, meanOf: 'these rows', showsRows: flags.saveRows }
   reportEvaluation(findings, frame, { model: model.name, target, weight, skippedRows, report, stages: clock.times() }, output)
 }

@@ -18,7 +18,7 @@ import { elementCount } from '../../../nn/graph/graph.ts'
 const fewestRows = 20
 
 /**
- * Returns the first that exists: a sample of `--background`, the sample in the run folder, a black image, or a sample of the explained file.
+ * Returns the first that exists: a sample of `--background`, the made-up rows in the run folder, a black image, or a sample of the explained file.
  * @throws {ConfigError} if there is none
  */
 export async function findBackground(reading: Reading, file: string | undefined): Promise<Background> {

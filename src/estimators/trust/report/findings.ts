@@ -9,7 +9,7 @@ import type { Scores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'
 import { type SiteScore, siteScoreTable } from '../site-findings.ts'
 import { sizeText, type Verdict } from '../verdict.ts'
-import type { Warning } from '../warning.ts'
+import { savedMessage, type Warning } from '../warning.ts'
 import { classSections } from './classes.ts'
 import { facts, figure, figures, table, verdictBox, withFlags } from './parts.ts'
 import { style } from './style.ts'
@@ -40,23 +40,26 @@ export interface Frame {
   readonly origin: string
   /** The rows whose mean the baseline predicts (default: the training rows). */
   readonly meanOf?: string
+  /** Whether the page has examples and values of single rows (default: false). */
+  readonly showsRows?: boolean | undefined
   readonly end?: Markup
 }
 
 /** Builds a report: one HTML page that has no scripts and loads nothing. Its size does not grow with the rows. */
 export function findingsPage(findings: Findings, frame: Frame): string {
-  const { command, title, target = 'the target', origin, meanOf = 'the training rows', end } = frame
+  const { command, title, target = 'the target', origin, meanOf = 'the training rows', showsRows = false, end } = frame
   const { verdict, scores, sample, warnings } = findings
+  const messages = warnings.map((warning) => (showsRows ? warning.message : savedMessage(warning)))
   const scored = scores && sample && (scores.task === 'classes' ? classSections(scores, sample) : valueSections(scores, sample, meanOf))
   const body = html`<main>
 <p class="soft"><b>tutti</b> ${command}</p>
 <h1>${shownText(title)}</h1>
 ${verdict && verdictBox(verdict, verdict.code === 'better' && warnings.length === 0)}
 <p class="soft">${shownText(origin)}</p>
-${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${warnings.map(({ message }) => html`<li>${withFlags(message)}</li>`)}</ul>`}
+${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${messages.map((message) => html`<li>${withFlags(message)}</li>`)}</ul>`}
 ${findings.importances.length > 0 && html`<h2>What drives ${shownText(target)}</h2>${driverSection(findings)}`}
 ${scored && html`<h2>Scores</h2>${scored.summary}${siteSection(scores, findings)}${scored.details}`}
-${findings.order && orderSections(findings.order)}${end}
+${findings.order && orderSections(findings.order, showsRows)}${end}
 </main>`
   return htmlPage({ title: shownText(title), style, body })
 }

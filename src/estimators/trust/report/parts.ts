@@ -61,3 +61,5 @@ export function facts(list: readonly (readonly [name: string, text: string])[]):
 export function verdictBox({ headline, text }: { readonly headline: string; readonly text: string }, isGood: boolean): Markup {
   return html`<section class="verdict${isGood && ' good'}" aria-label="Verdict"><b>${shownText(headline)}</b>${withFlags(text)}</section>`
 }
+
+export const withoutExamples = html`<p class="soft">This report shows no single rows. For examples and the worst mistakes, run <code>tutti evaluate</code> with <code>--save-rows</code>.</p>`

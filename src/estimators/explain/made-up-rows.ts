@@ -1,0 +1,88 @@
+/** Makes up rows that are distributed like those of a table, but are none of them. */
+import { rng } from '../../base/rng.ts'
+import { upTo } from '../../base/up-to.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { type Blurrer, blurrerOf } from '../../data/preprocessing/private-values.ts'
+import { type ColumnInfo, type Table, tableOf } from '../../data/preprocessing/table.ts'
+import { datasetOf, layoutOf } from './aligned-rows.ts'
+import type { Background } from './rare-rows.ts'
+import { countBelow } from '../../base/count-below.ts'
+import { dot, sumOf } from '../../base/sums.ts'
+
+/** It replaces the texts and categories that few rows have. */
+const otherWord = '(other)'
+/** The correlations are taken from this many rows. */
+const mostMixed = 400
+
+/**
+ * Returns rows in which each column has evenly spaced quantiles of `pool`. A Gaussian copula orders them, so the columns keep their
+ * correlations: each row is a random mixture of the ranks of all rows.
+ */
+export function recombined(pool: Dataset, count: number): Dataset {
+  const [table, random] = [tableOf(pool), rng(1)]
+  const width = table.columns.length
+  const mixed = Math.min(table.rows, mostMixed)
+  const mixtures = upTo(count).map(() => Float64Array.from({ length: mixed }, () => random.normal()))
+  const values = new Float64Array(count * width)
+  for (let at = 0; at < width; at++) {
+    const column = table.read(at, 0, table.rows)
+    const sorted = column.toSorted()
+    const some = Float64Array.from({ length: mixed }, (_, row) => column[Math.floor((row * table.rows) / mixed)])
+    const ranks = some.map((value) => (Number.isNaN(value) ? 1 : countBelow(sorted, value) / table.rows))
+    const mean = sumOf(ranks) / mixed
+    const centred = ranks.map((rank) => rank - mean)
+    const scores = mixtures.map((weights) => dot(weights, centred))
+    for (const [rank, row] of upTo(count)
+      .sort((a, b) => scores[a] - scores[b])
+      .entries())
+      values[row * width + at] = sorted[Math.floor(((rank + 0.5) * table.rows) / count)]
+  }
+  return datasetOf(layoutOf(pool), values)
+}
+
+/** The rows of a background as lists. NaN is a missing value. */
+export interface ListedRows {
+  readonly columns: readonly ColumnInfo[]
+  readonly rows: number[][]
+  readonly rare: readonly { readonly column: string; readonly share: number; readonly rows: number[][] }[]
+}
+
+/**
+ * Blurs the values that few rows of `pool` have. A rare row keeps only its rare value, and takes the others from a row of the sample.
+ * @param unused - The names of the columns whose values are left out
+ */
+export function blurred({ sample, rare }: Background, pool: Dataset, unused: ReadonlySet<string>): ListedRows {
+  const [table, known] = [tableOf(sample), tableOf(pool)]
+  const coders = table.columns.map(({ name }, at) => new ColumnCoder(known, at, unused.has(name)))
+  const byColumn = coders.map((coder) => coder.valuesOf(table))
+  const rows = upTo(table.rows).map((row) => byColumn.map((values) => values[row]))
+  const groups = rare
+    .filter(({ column }) => !unused.has(column))
+    .map((group) => {
+      const at = table.columns.findIndex(({ name }) => name === group.column)
+      return { ...group, rows: coders[at].valuesOf(tableOf(group.rows)).map((value, row) => rows[row % rows.length].with(at, value)) }
+    })
+  const columns = table.columns.map((column, at) => (column.words ? { ...column, words: [...coders[at].codes.keys()] } : column))
+  return { columns, rows, rare: groups }
+}
+
+/** Gives new codes to the words of a column, so that its list names no others. */
+class ColumnCoder {
+  readonly codes = new Map<string, number>()
+  readonly #at: number
+  readonly #blurrer: Blurrer | undefined
+
+  constructor(pool: Table, at: number, isUnused: boolean) {
+    this.#at = at
+    this.#blurrer = isUnused ? undefined : blurrerOf(pool, at)
+  }
+
+  valuesOf({ columns, rows, read }: Table): number[] {
+    const { words } = columns[this.#at]
+    return Array.from(read(this.#at, 0, rows), (value) => {
+      if (!this.#blurrer || Number.isNaN(value)) return Number.NaN
+      if (!words) return this.#blurrer.number(value)
+      return this.codes.getOrInsert(this.#blurrer.shows(words[value]) ? words[value] : otherWord, this.codes.size)
+    })
+  }
+}
