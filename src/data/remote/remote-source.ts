@@ -5,6 +5,7 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { shownAddress, withoutSecrets } from '../../base/text/address.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { wildcard } from '../files/path-pattern.ts'
+import { hash } from 'node:crypto'
 
 /** SQLAlchemy adds the name of its driver to the scheme. */
 const patterns = { stdin: /^-$/, http: /^https?:\/\//i, s3: /^s3a?:\/\//i, postgres: /^postgres(ql)?(\+\w+)?:\/\//i }
@@ -46,11 +47,27 @@ function isSecret(parameter: string, kind: RemoteKind): boolean {
   return isToken || withoutSecrets(`x://?${parameter}`) !== `x://?${parameter}`
 }
 
-/** The form of a source that may be saved: an absolute path, or an address without passwords and signatures. */
+/** Whether this is the saved form of a link, which leads nowhere. */
+export const isHiddenLink = (address: string): boolean => /^https?:\/\/[^/]+\/hidden-[\da-f]{8}\/[^/?]*$/.test(address)
+
+/**
+ * The form of a source that may be saved: an absolute path, or an address without secrets. Any folder or parameter of a link may be one,
+ * so a hash replaces them.
+ */
 export function portableSource(source: string): string {
   const kind = remoteKind(source)
   if (kind === undefined) return resolve(source)
-  if (kind === 'stdin' || kind === 's3') return source
+  if (kind === 'stdin' || kind === 's3' || isHiddenLink(source)) return source
+  const plain = withoutKeys(source)
+  if (kind === 'postgres') return plain
+  const { origin, pathname } = new URL(plain)
+  const name = pathname.split('/').at(-1)!
+  return plain === `${origin}/${name}` ? plain : `${origin}/hidden-${hash('sha256', plain).slice(0, 8)}/${name}`
+}
+
+/** The address of a link or a database, without passwords and signatures. */
+export function withoutKeys(source: string): string {
+  const kind = remoteKind(source)!
   const url = urlOf(source)
   const kept = url.search
     .slice(1)

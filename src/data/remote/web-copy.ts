@@ -18,16 +18,17 @@ import { type Answer, certificateFix, isCertificateFault, TransferFault } from '
 import { textBytes } from '../files/text-bytes.ts'
 import { findReader } from '../readers/find-reader.ts'
 import { type CopyOptions, inNewFolder, type LocalCopy, listVersions, versionFolder, versionsOf, withEnding } from './copy-folder.ts'
-import { portableSource, remoteName, urlOf } from './remote-source.ts'
+import { isHiddenLink, remoteName, urlOf, withoutKeys } from './remote-source.ts'
 
 /** The ETag is a part of a file name. */
 const longestTag = 150
 
 export async function webCopy(address: string, { encoding, onProgress, signal }: CopyOptions): Promise<LocalCopy> {
+  if (isHiddenLink(address)) throw unreadable(address, 'a record that hides the link', 'give the whole link again, as at the start')
   const [url, name] = [urlOf(address), remoteName(address)]
   const versions = versionsOf(encoding === undefined ? url.href : `${url.href} as sent`)
   // A signed link differs in each use, so its copies would fill the cache.
-  const isSigned = new URL(portableSource(address)).search !== url.search
+  const isSigned = new URL(withoutKeys(address)).search !== url.search
   const [parent, movedBy] = isSigned ? [scratchFolder(), 'TUTTI_SCRATCH'] : [versions, cacheVariable]
   const [known] = listVersions(versions)
   const onBytes = (done: number, total?: number): void =>

@@ -129,7 +129,7 @@ export class StreamDriver {
 
   modelOf(state: State): StreamModel {
     const { system, systemOptions, reader } = this.#parts
-    return new StreamModel(system, withoutLogins(systemOptions), reader.batch.table, state)
+    return StreamModel.ofStream(system, withoutLogins(systemOptions), reader.batch.table, state)
   }
 
   /** Reports and acknowledges the rows that are both saved and delivered. */

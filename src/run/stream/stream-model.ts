@@ -22,6 +22,7 @@ import { type ColumnBlock, matchedTable, rawColumns, type TrainedColumns } from 
 import { remembered } from '../../data/preprocessing/remembered.ts'
 import { metadataHeadOf, upgraded } from '../../stored/format.ts'
 import { streamModelFormat } from '../../stored/stream.ts'
+import { withoutHashes } from './rows/hidden-words.ts'
 
 /** The name of the model in a run folder. */
 export const modelFile = 'model.safetensors'
@@ -44,6 +45,16 @@ export class StreamModel {
     this.#options = options
     this.table = table
     this.state = state
+  }
+
+  /** @internal The model has no text of a single row or person, and only the rounded ranges of the columns. */
+  static ofStream(system: StreamSystem, options: Readonly<Record<string, unknown>>, table: StreamTable, state: State): StreamModel {
+    const { preparation } = new PreparedBlock({ task: table.task, categories: categoriesOf(table) }, system.stream.takes, options, 1)
+    const saved = state['stream:preparation']!
+    preparation.state.set(saved.values as Float64Array)
+    preparation.forgetRows()
+    const blurred = { ...saved, shape: [preparation.state.length], values: preparation.state } as typeof saved
+    return new StreamModel(system, options, withoutHashes(table), { ...state, 'stream:preparation': blurred })
   }
 
   /**

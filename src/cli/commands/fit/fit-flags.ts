@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import type { FolderFlags } from '../../files/record-folder.ts'
 import type { GroupFlags } from '../../options/group-flags.ts'
 import { resolve } from 'node:path'
-import { remoteKind } from '../../../data/remote/remote-source.ts'
+import { portableSource, remoteKind } from '../../../data/remote/remote-source.ts'
 import { readingOptions, runOptions, sharedFlags, tableOf } from '../../options/run-options.ts'
 import { isSystemFile } from '../../../run/user-code/named-code.ts'
 import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
@@ -64,11 +64,11 @@ export const shared = [
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 export function portable(flags: FitFlags): FitFlags {
   const { data = '', save, system, embed, hostsFrom } = flags
-  const isPath = flags.group === undefined && !remoteKind(data) && (existsSync(data) || /[*?[{]/.test(data))
+  const isSource = flags.group === undefined && (remoteKind(data) !== undefined || existsSync(data) || /[*?[{]/.test(data))
   return {
     ...flags,
     ...(hostsFrom !== undefined && { hostsFrom: resolve(hostsFrom) }),
-    ...(isPath && { data: resolve(data) }),
+    ...(isSource && { data: portableSource(data) }),
     ...(embed !== undefined && !embed.startsWith('hf:') && { embed: resolve(embed) }),
     ...(save !== undefined && { save: resolve(save) }),
     ...(system !== undefined && isSystemFile(system) && { system: resolve(system) }),

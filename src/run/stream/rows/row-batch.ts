@@ -6,6 +6,7 @@ import { meaningOf, numbersIn } from '../../../data/preprocessing/table.ts'
 import { mostLiveClasses, type RawRows } from '../../../systems/streams/parts/live-rows.ts'
 import { derive } from './derived-features.ts'
 import { categoriesOf, type StreamColumn, type StreamTable, textOfCell } from './stream-table.ts'
+import { HiddenWords } from './hidden-words.ts'
 
 /** Longer texts get no code of their own, and cannot be classes. */
 const mostWordLength = 200
@@ -27,12 +28,14 @@ export interface LabelledRows extends RawRows {
 class ColumnReader {
   readonly column: StreamColumn
   readonly #codes: Map<string, number>
+  readonly #hidden: HiddenWords
   readonly #missing: ReadonlySet<string>
   readonly #missingNumbers: readonly number[]
 
   constructor(column: StreamColumn, missing: readonly string[]) {
     this.column = column
     this.#codes = new Map(column.words?.map((word, code) => [word, code]))
+    this.#hidden = new HiddenWords(column.words ?? [])
     this.#missing = new Set(['', ...(column.missing ?? missing)])
     this.#missingNumbers = numbersIn(column.missing)
   }
@@ -63,7 +66,14 @@ class ColumnReader {
     return this.#missing.has(word) ? Number.NaN : (this.#codes.get(word) ?? word)
   }
 
-  /** Gives a new text the next code. */
+  /** The code of a category that {@link codeIn} does not know. @param others - The code of all that get none of their own */
+  codeOfRare(word: string, person: string | number, others: number): number {
+    const code = word.length <= mostWordLength ? this.#hidden.codeOf(word, person, others) : undefined
+    if (code !== undefined && this.column.words![code] === word) this.#codes.set(word, code)
+    return code ?? others
+  }
+
+  /** Gives a new class the next code. */
   learn(word: string): number {
     this.#codes.set(word, this.#codes.size)
     return this.column.words!.push(word) - 1
@@ -193,12 +203,12 @@ export class RowBatch {
   }
 
   #learnWords(cells: ArrayLike<unknown>, first: number): void {
-    const others = this.table.maxCategories - 1
+    const { maxCategories, person } = this.table
+    const owner = (person !== undefined && textOfCell(cells[person])) || this.counts.rows
     for (const [j, reader] of this.#readers.entries()) {
       const { words, field } = reader.column
       if (!words || this.#features[first + j] !== -1) continue
-      const word = words.length < others ? (reader.codeIn(textOfCell(cells[field])!) as string) : undefined
-      this.#features[first + j] = word !== undefined && word.length <= mostWordLength ? reader.learn(word) : others
+      this.#features[first + j] = reader.codeOfRare(reader.codeIn(textOfCell(cells[field])!) as string, owner, maxCategories - 1)
     }
   }
 

@@ -32,6 +32,8 @@ export interface StreamTable {
   readonly target: StreamColumn | undefined
   /** Whether the task was guessed from targets that are all integers, so that a fraction shows that the guess was wrong. */
   readonly hasWholeClasses: boolean
+  /** The field that says whose row it is. */
+  readonly person?: number | undefined
   /** The fields that are copied in front of the predictions. */
   readonly kept: readonly number[]
   /** The number of codes of a text column. The last one is for all texts that have no code of their own. */

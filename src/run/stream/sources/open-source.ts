@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises'
 import { openFault } from '../../../data/files/file-fault.ts'
 import { isFile } from '../../../base/files/search-path.ts'
 import type { CopyOptions, LocalCopy } from '../../../data/remote/copy-folder.ts'
-import { remoteKind } from '../../../data/remote/remote-source.ts'
+import { portableSource, remoteKind } from '../../../data/remote/remote-source.ts'
 import { shownAddress } from '../../../base/text/address.ts'
 import { isBrokerUrl } from '../../../fabric/broker/broker-url.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
@@ -34,7 +34,7 @@ export async function openSource(
     requireQuery(isRemote ? [source] : [], query, 'query')
     if (follow) throw new ConfigError('stream: an address cannot be followed — expected a local file, or no follow')
     const copy = await localCopy(source as string, { query, keepsTypes, signal, needsDownload: true })
-    return await copySource(copy, shownAddress(source as string), from, signal)
+    return await copySource(copy, shownAddress(portableSource(source as string)), from, signal)
   }
   const isPath = typeof source === 'string' && !isQueue && source !== '-'
   const found = isPath ? await stat(source).catch((error: unknown) => Promise.reject(openFault(source, error))) : undefined

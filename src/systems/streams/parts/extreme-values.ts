@@ -4,6 +4,7 @@
  */
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { RecentRanges } from './recent-ranges.ts'
+import { coarseRange } from '../../../data/preprocessing/private-values.ts'
 
 /** A value is extreme if its distance from the range of its column exceeds this many widths of that range. */
 const farWidths = 5
@@ -84,6 +85,14 @@ export class ExtremeValues {
     this.#records.fill(0)
     this.recent.restart()
     for (let at = 0; at < this.ranges.length; at++) this.ranges[at] = at % 2 === 0 ? 1 : -1
+  }
+
+  /** Keeps only the ranges, and rounds them. */
+  forgetRows(): void {
+    const { ranges } = this
+    this.#records.fill(0)
+    this.recent.restart()
+    for (let at = 0; at < ranges.length; at += 2) ranges.set(coarseRange(ranges[at], ranges[at + 1]), at)
   }
 
   isNear(column: number, value: number): boolean {

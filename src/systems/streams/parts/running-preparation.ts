@@ -1,5 +1,6 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { type Extreme, ExtremeValues, needsRestart } from './extreme-values.ts'
+import { coarseRange } from '../../../data/preprocessing/private-values.ts'
 
 /**
  * The features that a learner takes.
@@ -75,6 +76,14 @@ export class RunningPreparation {
       const mayLeave = !bounds || bounds.lows[j] < ranges[2 * j] || bounds.highs[j] > ranges[2 * j + 1]
       if (mayLeave && this.#categories[j] === 0) this.#watched[this.#numWatched++] = j
     }
+  }
+
+  /** Rounds the smallest and the largest values, which are those of single rows. Afterwards, the state serves only for predictions. */
+  forgetRows(): void {
+    const { statistics } = this
+    const starts = [0, ...this.numberStarts].filter((at) => at >= 0 && at < statistics.length)
+    for (const at of new Set(starts)) statistics.set(coarseRange(statistics[at + 3], statistics[at + 4]), at + 3)
+    this.extremes.forgetRows()
   }
 
   /** Forgets the statistics, but not the ranges of `extremes`. */
