@@ -11,6 +11,7 @@ import type { AnyWorkload, WorkloadOptions } from './experiments/workloads/workl
 import { withAutoResume } from './run/options/auto-resume.ts'
 import { type Collection, isCollection } from './data/media/collection.ts'
 import { warnIfInterrupted } from './run/warn-if-interrupted.ts'
+import { asPrivateAs } from './data/files/as-private-as.ts'
 
 /**
  * Trains a network on your own dataset, as `tutti run --data` does. It holds out test rows, and chooses the preprocessing and the
@@ -42,6 +43,7 @@ export async function runWorkload(
   const [asked, run] = moveSignal('runWorkload', given, last)
   return await warnIfInterrupted('runWorkload', run, async () => {
     const options = await withAutoResume(asked)
+    using _private = asPrivateAs(what)
     if (isCollection(what)) return (await import('./train-on-collection.ts')).trainOnCollection(what, options as CollectionOptions, run)
     if (!isDataset(what)) return startWorkload(what, options, run, data)
     // These modules are imported late, so that importing the package stays fast.

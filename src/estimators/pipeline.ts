@@ -42,6 +42,9 @@ import { withEncoderDevice } from '../data/preprocessing/embedding/encoder-devic
 import { estimatorFormat } from '../stored/estimator.ts'
 import { metadataHeadOf } from '../stored/format.ts'
 import { decodeEstimator } from './form.ts'
+import { asPrivateAs } from '../data/files/as-private-as.ts'
+import { plainPreparation } from '../data/preprocessing/plain-preparation.ts'
+import { type OpenOptions, preparedFrom } from '../run/prepare/open-rows.ts'
 
 /** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -94,6 +97,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   fit(x: RawRows, y: PartialTarget | undefined, how?: GroupedFitOptions): Promise<this>
   async fit(x: RawRows, second?: PartialTarget | FitOptions, third?: FitOptions): Promise<this> {
     using _warnings = warningScope()
+    using _private = asPrivateAs(x)
     const { y, how } = afterRows(second as Target | FitOptions | undefined, third)
     const last = this.#last.clone()
     const sites = atSites(x)
@@ -103,13 +107,20 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     }
     using _passes = shareOutPasses(x, how)
     const before: Preparing[] = []
+    const { [preparedFrom]: open }: FitOptions & OpenOptions = how
     let rows = tableRows(x)
     for (const given of this.steps.slice(0, -1) as PipelineStep[]) {
       throwIfAborted(how.signal)
       const hasMoreSteps = before.length < this.steps.length - 2
-      const step = given === 'auto' ? preparationFor(last, rows, { y, resume: how.resume, hasMoreSteps }) : given.clone()
+      const step =
+        given === 'auto' && open
+          ? plainPreparation(open, last.takes)
+          : given === 'auto'
+            ? preparationFor(last, rows, { y, resume: how.resume, hasMoreSteps })
+            : given.clone()
       if (!(step instanceof Transformer))
         rows = transformed(await step.fit(rows as Dataset, takesUnlabelled(last) ? undefined : y, spreadOnly(how)), rows)
+      else if (open) rows = step.fit(throughSteps(before, open)).transform(rows)
       else rows = withoutSplits(!rowRulesOf(how.resume).fitsOnSplits, () => fitTransformer(step, rows, y as Target | undefined, last))
       before.push(step)
     }

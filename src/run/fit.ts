@@ -39,6 +39,7 @@ import { sumWeights } from '../data/rows/lazy-weights.ts'
 import { moveSignal } from '../base/abort.ts'
 import { warnIfInterrupted } from './warn-if-interrupted.ts'
 import { resumedOptions } from './resumed-options.ts'
+import { asPrivateAs } from '../data/files/as-private-as.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
 export interface RowOptions {
@@ -180,6 +181,7 @@ export async function fit(given: FitSpec, last: RunOptions = {}): Promise<FitRun
 export async function runFit(given: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   using _warnings = warningScope()
   requireOptions('fit', given, fitOptions)
+  using _private = asPrivateAs(given.data)
   const spec = await withAutoResume(given)
   const sites = ownersOf(spec.data)?.delegate
   if (sites) return await sites.fit(spec, options)

@@ -31,6 +31,7 @@ import { StoredWeights } from './launch/stored-weights.ts'
 import { withListeners } from '../base/callbacks.ts'
 import { withAutoResume } from './options/auto-resume.ts'
 import { warnIfInterrupted } from './warn-if-interrupted.ts'
+import { asPrivateAs } from '../data/files/as-private-as.ts'
 
 export type { TrainRun }
 
@@ -71,6 +72,7 @@ export function runTraining(spec: AgentSpec, options?: RunOptions): Promise<Agen
 export function runTraining(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export async function runTraining(asked: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
   using _warnings = warningScope()
+  using _private = asPrivateAs((asked as Partial<TrainSpec> | undefined)?.data)
   const given = withResumedModel(asked as TrainSpec) as TrainSpec | AgentSpec
   const sites = ownersOf((given as Partial<TrainSpec> | undefined)?.data)?.delegate
   if (sites) return await sites.train(given as TrainSpec, options)

@@ -1,11 +1,12 @@
 /** The rules for the paths of all commands. They apply before a command starts any work. */
 import type { Command } from 'commander'
 import { requireLocalPath } from '../../base/files/local-path.ts'
-import { remoteKind } from '../../data/remote/remote-source.ts'
+import { remoteKind, withoutKeys } from '../../data/remote/remote-source.ts'
 import { isBrokerUrl } from '../../fabric/broker/broker-url.ts'
 import type { Output } from '../terminal/output.ts'
 import { declaredPaths, givenPaths, ofKind, type PathUse, textsOf } from './declared-paths.ts'
 import { fetchInputs } from './remote-paths.ts'
+import { maskFor, onlyOwner, withMask } from '../../base/files/private-files.ts'
 
 /** @throws {ConfigError} if the value has an address, unless that leads to rows that can be fetched */
 export function refuseAddresses(where: string, kind: PathUse['kind'], value: unknown): void {
@@ -17,12 +18,27 @@ export function refuseAddresses(where: string, kind: PathUse['kind'], value: unk
   }
 }
 
+/** A link on the web is open to everyone, unless it has a secret. Pipes, buckets, databases and brokers may be private. */
+function maskOfInput(path: string): number {
+  if (remoteKind(path) === 'http') return withoutKeys(path) === path ? 0 : onlyOwner
+  return remoteKind(path) !== undefined || isBrokerUrl(path) ? onlyOwner : maskFor(path)
+}
+
 /**
- * Fetches remote inputs, refuses other addresses, and protects the inputs of a command from its output file until the result is disposed.
+ * Fetches remote inputs, and refuses other addresses. Until the result is disposed, it protects the inputs of a command from its output
+ * file, and new files are no more readable than its rows.
  * @throws {ConfigError} if a path cannot be used
  */
-export async function guardPaths(command: Command, output: Output): Promise<Disposable | undefined> {
+export async function guardPaths(command: Command, output: Output): Promise<Disposable> {
+  using guards = new DisposableStack()
+  const rows = givenPaths(ofKind(declaredPaths(command), 'table', 'source', 'resumed'))
+  guards.use(withMask(rows.reduce((mask, path) => mask | maskOfInput(path), 0)))
   await fetchInputs(command, output)
+  guards.use(await guardInputs(command, output))
+  return guards.move()
+}
+
+async function guardInputs(command: Command, output: Output): Promise<Disposable | undefined> {
   const declared = declaredPaths(command).filter(({ mayHaveParts, get }) => !(mayHaveParts && textsOf(get())[0]?.endsWith('/')))
   for (const { where, kind, get } of declared) refuseAddresses(where, kind, get())
   const [written] = ofKind(declared, 'output')

@@ -24,6 +24,7 @@ import type { LinkPredictor } from '../links/link-predictor.ts'
 import { deviceOptions } from '../../nn/device-choice.ts'
 import { withEncoderDevice } from '../../data/preprocessing/embedding/encoder-device.ts'
 import { withListeners } from '../../base/callbacks.ts'
+import { asPrivateAs } from '../../data/files/as-private-as.ts'
 
 export type { AutofitOptions }
 
@@ -124,14 +125,15 @@ export function autofit(table: Dataset, options: WorkflowOptions | ForecastOptio
 
 async function fitOrResume(table: Dataset, options: WorkflowOptions | ForecastOptions): Promise<TaskResult<object> | ForecastResult> {
   using _warnings = warningScope()
+  using _private = asPrivateAs(table)
   if (!isDataset(table))
     throw new ConfigError(
       `autofit: the table cannot be read — expected a dataset, got ${shown(table)} (use data.readFile or data.fromRecords)`,
     )
   const dir = autoFolder(options)
-  if (dir === undefined) return fitTable(table, options)
+  if (dir === undefined) return await fitTable(table, options)
   const { fitOnce } = await import('./fit-once.ts')
-  return fitOnce(dir, table, options, async () => fitTable(table, await withAutoResume(options, [fitStateFile])))
+  return await fitOnce(dir, table, options, async () => fitTable(table, await withAutoResume(options, [fitStateFile])))
 }
 
 async function fitTable(

@@ -8,6 +8,7 @@ import { loadModel } from '../../nn/inference/trained-model.ts'
 import { ownersOf } from '../../run/owners.ts'
 import { saveBackground } from '../explain/background.ts'
 import { namesOf, profileOf, saveProfile } from '../trust/profile.ts'
+import { readSummary } from '../../engine/records/run-folder.ts'
 
 type Model = { [answerer](): Answerer }
 
@@ -21,7 +22,8 @@ export function describeRows(dir: string, rows: Dataset, model: Model, note: (te
     if (error) note(error.message)
 }
 
-/** Like {@link describeRows}, but only if the run has saved a network, and its rows are a table. */
+/** Like {@link describeRows}, but only if the run has saved a network, and its rows are a table. Private rows stay out. */
 export function describeNetworkRows(dir: string, rows: Dataset, note: (text: string) => void): void {
-  if (isTable(rows) && existsSync(join(dir, 'model.onnx'))) describeRows(dir, rows, loadModel(dir), note)
+  const open = readSummary(dir)?.privacy ? rows.test : rows
+  if (open && isTable(rows) && existsSync(join(dir, 'model.onnx'))) describeRows(dir, open, loadModel(dir), note)
 }

@@ -29,6 +29,7 @@ import { withTimes } from '../trust/report/times.ts'
 import { recordedOrder } from '../trust/order-scores.ts'
 import type { RowRules } from '../../data/row-rules.ts'
 import { fitFormat } from '../../stored/fit.ts'
+import { openRows, promisesPrivacy } from '../../run/prepare/open-rows.ts'
 
 /** The files of a finished workflow. A path is undefined if its file could not be written. */
 export interface FitFiles {
@@ -167,7 +168,7 @@ export class FitFolder {
     if (this.#options.task !== 'links') {
       describeRows(
         this.#dir,
-        model === scored ? parts.train : parts.all,
+        promisesPrivacy(this.#options) ? openRows(parts.test) : model === scored ? parts.train : parts.all,
         model,
         (text) => this.#listener.onNote(text),
         parts.weights?.column,

@@ -18,6 +18,7 @@ import type { AutofitOptions, Candidate, Workflow, WorkflowOptions } from './wor
 import type { StageClock } from '../../base/stage-clock.ts'
 import { endSummaries, onSummarised, type TimedOptions, timeRun } from '../../run/options/time-stages.ts'
 import { tell } from '../../run/options/events.ts'
+import { type OpenOptions, openRows, preparedFrom, promisesPrivacy } from '../../run/prepare/open-rows.ts'
 
 interface OneFit {
   readonly id: string
@@ -34,7 +35,7 @@ export async function fitOne(
   { set: _, ...others }: AutofitOptions,
 ): Promise<Candidate> {
   const { train, all, weights } = parts
-  const how: FitOptions = others
+  const how: FitOptions & OpenOptions = { ...others, ...(promisesPrivacy(others) && { [preparedFrom]: openRows(parts.test) }) }
   const preparation =
     embedded || rowRulesOf(how.resume).preparation === 'plain' ? preparationFor(estimator, train, { embedded, resume: how.resume }) : 'auto'
   const pipeline = new Pipeline<AnyEstimator>(isTable(all) ? [preparation, estimator] : [estimator])

@@ -6,7 +6,7 @@ import { isTable } from '../../data/is-table.ts'
 import { labelledRows } from '../../data/rows/unlabelled.ts'
 import type { ImportanceOptions } from '../explain/permutation-importance.ts'
 import type { Pipeline } from '../pipeline.ts'
-import { fitWarnings } from '../trust/fit-warnings.ts'
+import { fewRowsWarnings, fitWarnings } from '../trust/fit-warnings.ts'
 import type { Scores } from '../trust/held-out-scores.ts'
 import { type ColumnUse, columnUses } from '../trust/column-uses.ts'
 import { driversOf } from '../trust/drivers.ts'
@@ -44,8 +44,9 @@ export async function judge(
   table: Dataset,
   threads: Pick<ImportanceOptions, 'workers'>,
 ): Promise<Judgement> {
-  const { parts, task, folder, listener } = workflow
+  const { task, folder, listener, isPrivate } = workflow
   const { scored, search } = candidate
+  const parts = isPrivate ? onlyHeldOut(workflow.parts) : workflow.parts
   // Scores and warnings need labels.
   const known = { ...parts, train: labelledRows(parts.train), all: labelledRows(parts.all) }
   const columns = folder && isTable(parts.all) ? columnUses(table, parts, scored) : undefined
@@ -57,7 +58,7 @@ export async function judge(
   const rows = tables.test ?? labelledRows(tables.train)
   const isSampled = folder !== undefined
   const { scores, sample } = known.test || isSampled ? await scoreRows(scored, rows, tables.train, { weight, isSampled }) : {}
-  const warnings = await fitWarnings(scored, known, scores, search)
+  const warnings = isPrivate ? fewRowsWarnings(scores!) : await fitWarnings(scored, known, scores, search)
   if (!sample || !scores) return { scores, warnings, importances: [] }
   if (task === 'values' && !search && hasWrongSigns(sample.values, known.all)) listener.onNote(wrongSigns)
   const verdict = known.test ? verdictOf(scores, sample, warnings) : untested('Score it on new rows with tutti evaluate.')
@@ -65,6 +66,12 @@ export async function judge(
   return columns
     ? { ...unranked, ...(await findDrivers(workflow, candidate, { rows, train: known.train, scores, verdict }, threads)) }
     : unranked
+}
+
+/** With differential privacy, the held-out rows also give the baseline. */
+function onlyHeldOut({ weights, ...parts }: Workflow['parts']): Workflow['parts'] {
+  const only = <Rows>({ test }: { readonly test?: Rows | undefined }) => ({ all: test!, train: test!, test: test! })
+  return { ...parts, ...only(parts), ...(weights && { weights: { ...weights, tables: only(weights.tables) } }) }
 }
 
 /** Ranks the columns, and describes the effects of the first ones. `judged.rows` still has its column of weights. */

@@ -5,6 +5,7 @@ import type { AutofitOptions, Candidate, Fitted, RowPlace, WorkflowListener, Wor
 import { StageClock } from '../../base/stage-clock.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { usualRowRules } from '../../data/row-rules.ts'
+import { promisesPrivacy } from '../../run/prepare/open-rows.ts'
 
 /** The work of one kind of fit, such as a table or time series. */
 interface Stages<Candidate, Judged, Model> {
@@ -57,7 +58,19 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
   await using early = new EarlyRefit()
   const complete = (pipeline: Pipeline, part: 'train' | 'all' = 'train') => place.complete?.(pipeline, part) ?? pipeline
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
-  const workflow = { parts, task, refits: refit && parts.train !== parts.all, folder, listener, early, clock, complete }
+  // A second fit would spend the privacy of the clients again.
+  const isPrivate = promisesPrivacy(options)
+  const workflow = {
+    parts,
+    task,
+    isPrivate,
+    refits: refit && !isPrivate && parts.train !== parts.all,
+    folder,
+    listener,
+    early,
+    clock,
+    complete,
+  }
 
   const how: AutofitOptions = { ...others, ...folder?.record, ...(folder && { onEvent: (event) => folder.passOn(event) }) }
   async function fitAgain(candidate: Candidate) {

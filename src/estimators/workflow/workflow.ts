@@ -12,6 +12,7 @@ import type { Judgement } from './judge.ts'
 import type { StageClock, StageTime } from '../../base/stage-clock.ts'
 import type { DeviceChoice } from '../../nn/device-choice.ts'
 import type { RowRules } from '../../data/row-rules.ts'
+import type { Answerer, answerer } from '../../nn/inference/answerer.ts'
 
 /**
  * Options of `autofit`. In a search, `workers` is the number of trials that run at once (default: one per core).
@@ -79,6 +80,7 @@ export interface RowPlace {
 /** The model that the user gets. `Pipeline.load` must find the pipeline in its file, so that a fit can resume. */
 export interface CompleteModel {
   save(path: string): void
+  [answerer](): Answerer
 }
 
 /** The values that all stages of one workflow share. */
@@ -87,6 +89,8 @@ export interface Workflow {
   readonly task: Task
   /** Whether a fit on `parts.all` follows the scores. */
   readonly refits: boolean
+  /** Whether the fit promises differential privacy for the training rows. */
+  readonly isPrivate?: boolean
   readonly folder: FitFolder | undefined
   readonly listener: WorkflowListener
   readonly early: EarlyRefit

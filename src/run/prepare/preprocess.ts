@@ -15,7 +15,7 @@ import { inputType, Model } from '../../nn/model.ts'
 import { unitsLayer } from '../../nn/replace-head.ts'
 import { shown } from '../../base/option-checks.ts'
 import { alignColumns } from '../../data/preprocessing/align-columns.ts'
-import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
+import { automaticPreparation, ownTarget } from '../../data/preprocessing/automatic.ts'
 import { partWidths } from '../../data/preprocessing/fitted.ts'
 import { plainPreparation } from '../../data/preprocessing/plain-preparation.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
@@ -31,6 +31,7 @@ import { tokenise } from './tokenise.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
+import { openRows, promisesPrivacy } from './open-rows.ts'
 
 /** A spec after preprocessing: the model accepts its rows directly, and the validation rows are split off. */
 export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'validation'> {
@@ -93,7 +94,10 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     const alike = (rows: Dataset): Dataset => asScaled(columns ? alignColumns(rows, columns) : rows, scaled)
     return { spec: { ...spec, ...scoredAlike({ data: raw, validation }, alike), model: modelFor(given, spec, raw) }, table }
   }
-  const preparedBy = (chosen: Transformer) => {
+  const isFitted = prepare === undefined || (prepare !== 'auto' && prepare.isFitted)
+  const open = !isFitted && promisesPrivacy(others) ? openRows(validation ?? raw.test) : undefined
+  const preparedBy = (unfitted: Transformer) => {
+    const chosen = open ? unfitted.clone().fit(open) : unfitted
     const preparation = chosen.isFitted ? chosen : chosen.clone()
     const data = chosen.isFitted ? preparation.transform(raw) : preparation.fitTransform(raw)
     if (preparation.fitted.parts.some(({ steps }) => steps.some(({ rule }) => rule.kind === 'TextEmbedder')))
@@ -102,13 +106,16 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
       )
     const rows = scoredAlike({ data, validation: validation && preparation.transform(validation) })
     const widths = partWidths(preparation.fitted)
-    return { preparation, rows, model: modelFor(given, spec, rows.data, prepare === 'auto' ? numbersAndWords(widths) : widths) }
+    const seen = open ? preparation.transform(open) : rows.data
+    return { preparation, rows, seen, model: modelFor(given, spec, seen, prepare === 'auto' ? numbersAndWords(widths) : widths) }
   }
   // A network with a fixed number of inputs was written for the columns of the plain preprocessing.
-  const isFree = prepare === 'auto' && typeof given === 'function' && rules.preparation === 'automatic'
-  const automatic = isFree ? preparedBy(automaticPreparation(raw)) : undefined
+  const isFree = !open && prepare === 'auto' && typeof given === 'function' && rules.preparation === 'automatic'
+  const automatic = isFree ? preparedBy(automaticPreparation(raw, 'scaled', undefined, ownTarget(raw), rules)) : undefined
   const fits = automatic && inputWidth(automatic.model as Model) === widthOf(automatic.rows.data)
-  const { preparation, rows, model } = fits ? automatic : preparedBy(prepare === 'auto' ? plainPreparation(raw) : (prepare ?? known!))
+  const { preparation, rows, seen, model } = fits
+    ? automatic
+    : preparedBy(prepare === 'auto' ? plainPreparation(open ?? raw, 'scaled', undefined, rules) : (prepare ?? known!))
   const { data } = rows
   const { classes } = data
   return {
@@ -118,7 +125,7 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
       ...(spec.partition && { partition: withGroups(spec.partition, raw, data.featureNames) }),
       model:
         prepare === 'auto' && model instanceof Model && (spec.loss ?? 'mean-squared-error') === 'mean-squared-error'
-          ? inUnitsOf(model, data, momentsOfSplits)
+          ? inUnitsOf(model, seen, momentsOfSplits)
           : model,
     },
     table: { preparation, ...pretrained, ...(classes ? { classes } : {}) },

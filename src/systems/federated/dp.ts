@@ -32,6 +32,7 @@ export const dp = defineRoleSystem({
   bytesPerStep: 'the server sends m·n for the m clients of a round, C·K on average; the other workers together send as much',
   workloads: ['softmax/waveform-users'],
   options: federatedOptions({ noise: 1 }),
+  isPrivate: (given) => federatedRounds.isPrivate({ noise: 1, ...given }),
   deviations: [
     'All clients have the same weight, and the sum is divided by its expected number of clients (the estimator with a fixed denominator).',
     'A client clips its update once, after its last batch. The paper clips after every batch.',

@@ -153,6 +153,7 @@ export const federatedRounds = {
   ...code,
   family: 'federated',
   learns: 'network',
+  isPrivate: (given: Readonly<Record<string, unknown>>) => isPrivate(settingsOf(given)),
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   maxStaleness: '0',
   evaluates: 'the average, on the server',
