@@ -12,6 +12,7 @@ import { openRemoteFolder } from './files/remote-paths.ts'
 import { fitHelp, helpLayout } from './terminal/fit-lines.ts'
 import { addBench } from './commands/bench.ts'
 import { addClaims } from './commands/claims/claims.ts'
+import { addClean } from './commands/clean.ts'
 import { addCompare } from './commands/compare/compare.ts'
 import { addData } from './commands/data.ts'
 import { addDoctor } from './commands/doctor/doctor.ts'
@@ -51,7 +52,7 @@ const commands: Readonly<Record<string, readonly AddCommand[]>> = {
   'Train and use a model:': [addFit, addRun, addPredict, addEvaluate, addExplain, addServe, addRuns, addExport, addData],
   'Compare and choose systems:': [addCompare, addPlan, addSystems, addWorkloads, addSuite, addClaims, addBench],
   'Other kinds of learning:': [addStream, addGroup, addSite, addLabel, addRules, addEnvironment, addPlay],
-  'Tools:': [addDoctor, addInstall, addSubmit, addExec, addImport],
+  'Tools:': [addDoctor, addInstall, addSubmit, addExec, addImport, addClean],
 }
 
 const examples = `

@@ -12,6 +12,7 @@ import {
   digitsAt,
   digitsOf,
   fillChecksum,
+  inMemory,
   type ReadableBytes,
   stateOf,
 } from './checksum.ts'
@@ -38,4 +39,11 @@ export function requireIntactOnnx(file: ReadableBytes, external?: ReadableBytes)
   const written = Buffer.alloc(blankDigits.length)
   file.copy(digitsAt(mark) + blankDigits.length, written)
   if (written.toString() !== digitsOf(checksumOfFile(external))) throw damaged('the file with the weights')
+}
+
+/** Writes the checksum of a file again after its end has changed. A file without one stays as it is. */
+export function renewChecksum(bytes: Buffer): void {
+  if (stateOf(inMemory(bytes), mark) === 'unknown') return
+  bytes.write(blankDigits, digitsAt(mark))
+  fillChecksum([bytes], mark)
 }

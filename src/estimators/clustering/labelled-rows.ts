@@ -36,6 +36,8 @@ const exactly = (x: Rows): Rows => (Array.isArray(x) && kinds.array.fits(x[0]) ?
 
 /** The base class of estimators that cluster only their training rows. A new row gets the cluster of a stored row near it. */
 export abstract class LabelledRows<Options extends object> extends Estimator<Options, State> {
+  /** @internal */
+  override readonly keeps = 'training rows'
   protected readonly task = 'nothing'
   #index: { readonly of: State; readonly search: TreeSearches; readonly labels: I32 } | undefined
 

@@ -49,6 +49,8 @@ const known = {
 
 /** The base class of the estimators that let labels flow along a graph of similar rows. */
 abstract class GraphClassifier<Options extends LabelSpreadingOptions> extends Classifier<Options, LabelledGraph> {
+  /** @internal */
+  override readonly keeps = 'training rows'
   /** The default `gamma` suits columns from 0 to 1. */
   override readonly takes = 'shares'
   protected readonly form = labelledGraph

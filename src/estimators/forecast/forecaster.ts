@@ -60,6 +60,8 @@ type Future = Required<Continued>
 
 /** Continues time series. `autofit` with `time` and `horizon` fits one, and `load` opens a saved one. It contains its series. */
 export class Forecaster {
+  /** @internal */
+  readonly keeps = 'the names and the history of the series'
   readonly setup: Setup
   /** Receives the remarks about new rows, such as gaps. @internal */
   onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')

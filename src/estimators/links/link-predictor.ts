@@ -18,6 +18,8 @@ import { pairFeatures, pairTable } from './pair-features.ts'
 
 /** Scores pairs of nodes from 0 to 1. Its file is that of its classifier, with the graph added. */
 export class LinkPredictor {
+  /** @internal */
+  readonly keeps = 'the nodes and the edges'
   /** The names of the two nodes in a row. */
   readonly columns: readonly string[]
   /** The name of each node. */

@@ -63,6 +63,8 @@ export type AskOptions = SpreadOptions & RunOptions
 
 /** The base class of nearest-neighbour estimators. Predictions are promises, because large inputs use all cores. */
 export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered> {
+  /** @internal */
+  override readonly keeps = 'training rows'
   protected readonly form = remembered
   #directions: (Directions & { readonly of: Values }) | undefined
 

@@ -49,6 +49,8 @@ export interface Recommended {
 
 /** The base class of estimators that predict ratings. Each row is a user number and an item number, both from 0. */
 export abstract class Recommender<Options extends object> extends Regressor<Options, Known> {
+  /** @internal */
+  override readonly keeps = 'the users and the items'
   protected readonly form = factors
   override readonly takes = 'codes'
 

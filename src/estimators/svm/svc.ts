@@ -47,6 +47,8 @@ export interface SVCOptions extends KernelOptions {
  * @see Boser, Guyon, Vapnik, A training algorithm for optimal margin classifiers, COLT 1992
  */
 export class SVC extends Classifier<SVCOptions, KernelMachine> {
+  /** @internal */
+  override readonly keeps = 'training rows'
   protected readonly form = ofClasses
 
   constructor(options: Given<SVCOptions> = {}) {

@@ -29,6 +29,8 @@ export interface SVROptions extends KernelOptions {
 
 /** A kernel support vector regressor. @see Drucker et al., Support vector regression machines, NIPS 1996 */
 export class SVR extends Regressor<SVROptions, KernelMachine | SpatialMachine> {
+  /** @internal */
+  override readonly keeps = 'training rows'
   protected readonly form = ofValues
 
   constructor(options: Given<SVROptions> = {}) {

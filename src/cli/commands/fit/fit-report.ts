@@ -14,13 +14,14 @@ import { warningText } from '../../../estimators/trust/warning.ts'
 import type { Cluster } from '../../../estimators/workflow/judge.ts'
 import type { Fitted } from '../../../estimators/workflow/workflow.ts'
 import { ownersOf } from '../../../run/owners.ts'
-import { formatCount, formatSeconds } from '../../../base/text/format.ts'
+import { formatCount, formatSeconds, joinWords } from '../../../base/text/format.ts'
 import { padText, shortened, textWidth } from '../../../base/text/text-width.ts'
 import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
 import { type OrderScores, scoreDigits, scoresById } from '../../../estimators/trust/order-scores.ts'
+import { contentsOf } from '../../../estimators/model-contents.ts'
 
 /** A part of the result, as text and as keys of the JSON document. */
 export interface Section {
@@ -38,12 +39,13 @@ export function printFit(fit: Fitted, dir: string, output: Output, task: string 
   // Sites may have left out rows.
   const again = ownersOf(parts.all) ? 'fitted again, on' : 'fitted again, on all'
   const origin = `${isScored ? 'the one that was scored, on' : again} ${formatCount(modelRows)} rows`
-  const twice = isScored ? '' : '; both fits have spent this much (--no-refit fits only once)'
+  const contains = contentsOf(fit.complete)
   const lines = [
     ['time', stagesText(fit.stages)],
-    ['privacy', privacy && `${formatPrivacy(privacy)}${twice}`],
+    ['privacy', privacy && formatPrivacy(privacy)],
     ['model', model.path],
     ['', parts.train !== parts.all && origin],
+    ['', contains.length > 0 && `contains ${joinWords(contains)}`],
     ['onnx', onnx],
     ['scores', leaderboard],
     ['report', page],
@@ -51,7 +53,7 @@ export function printFit(fit: Fitted, dir: string, output: Output, task: string 
   ] as const
   const fileText = lines.flatMap(([kind, line]) => (line ? `${kind.padEnd(9)} ${line}` : [])).join('\n')
   const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, seconds, stages: fit.stages }
-  const files = { model: model.path, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
+  const files = { model: model.path, contains, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
   const findings = { verdict, drivers, importances, columns, warnings, siteScores, weight: parts.weights?.column }
   output.result({ estimator: fit.id, task, ...counts, ...facts, ...findings, privacy, encoder, ...files, ...search?.facts }, () =>
     [

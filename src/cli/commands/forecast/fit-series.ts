@@ -136,9 +136,12 @@ function printResult({ model, ...facts }: ForecastResult, { dir, path, saved, pl
     ...facts.skipped.map(({ name, reason }) => `${name} is not listed: ${reason}`),
     `\n${facts.verdict.headline}\n${facts.verdict.text.replaceAll('. ', '.\n')}\n`,
     `time      ${stagesText(facts.stages)}`,
-    ...Object.entries({ ...files, ...present({ saved }), next: `tutti predict ${dir}${known ? ` ${plans}` : ''}` }).map(
-      ([name, text]) => name.padEnd(10) + text,
-    ),
+    ...Object.entries({
+      ...files,
+      contains: model.keeps,
+      ...present({ saved }),
+      next: `tutti predict ${dir}${known ? ` ${plans}` : ''}`,
+    }).map(([name, text]) => name.padEnd(10) + text),
   ]
   output.result({ task: 'forecast', target, time, ...(by.length > 0 && { by }), horizon, step, seasons, ...facts, ...files }, () =>
     lines.join('\n'),

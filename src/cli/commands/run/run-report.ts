@@ -90,7 +90,8 @@ function formatDevice({ name, uploadedBytesPerStep, downloadedBytesPerStep }: No
 /** Formats the privacy that a run has spent. Epsilon is rounded up, so that the text never promises too much. */
 export function formatPrivacy({ epsilon, delta, noise, isSeeded, unit }: PrivacySpent): string {
   const spent = `epsilon ${Math.ceil(1000 * epsilon) / 1000} at delta ${delta} for each ${unit ?? 'client'}, with noise ${formatNumber(noise)}`
-  return isSeeded ? `${spent}; not private, because a reproducible run draws its noise from the seed` : spent
+  if (isSeeded) return `${spent}; not private, because a reproducible run draws its noise from the seed`
+  return unit ? spent : `${spent}; it does not protect held-out rows, which give the scores and any preprocessing`
 }
 
 /** Names the workers that failed during a run that still ended well. Undefined if there are none. */

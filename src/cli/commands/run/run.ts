@@ -54,6 +54,7 @@ import { showStages } from '../../terminal/show-stages.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
 import { fabricOf, choosesOnHosts } from '../../../fabric/host-choice.ts'
 import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions, type WorkloadCheck } from './load-workload.ts'
+import { ofClasses } from '../../../estimators/model-contents.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -231,8 +232,9 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   // The run has reported a record that cannot be written.
   if (hasStepped) writeFailure(() => new RunFolder(dir).addStages(stages))
   printRun({ ...record, summary: { ...record.summary, stages } }, dir, output)
+  if (!listed && data.classes && !output.json) output.note(`the model contains ${ofClasses}`)
   if (hasFiles && record.summary.score?.rows !== undefined)
-    output.note(`${join(dir, 'report.html')} shows usual results and the worst mistakes`)
+    output.note(`${join(dir, 'report.html')} has the scores (tutti evaluate --save-rows also shows the worst mistakes)`)
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined

@@ -5,6 +5,7 @@ import { withTableFlags } from '../../options/table-flags.ts'
 import { counted, formatCount, formatMetric, formatNumber } from '../../../base/text/format.ts'
 import { Output } from '../../terminal/output.ts'
 import { createProgress, type Progress } from '../../terminal/progress.ts'
+import { ofClasses } from '../../../estimators/model-contents.ts'
 
 /** Replaces the options of `stream` in a message with flags. */
 export function withStreamFlags(text: string): string {
@@ -64,7 +65,7 @@ export class StreamDisplay {
       this.#output.note(
         `the model and the scores leave out ${counted(extremeRows, 'row')} with extreme values (--set clip=false keeps all rows)`,
       )
-    this.#output.note(`the model and the record are in ${dir}`)
+    this.#output.note(`the model and the record are in ${dir}${run.model.classes.length > 0 ? `; the model contains ${ofClasses}` : ''}`)
   }
 
   #scores({ score, windowScore, kappa }: StreamProgress): string {
