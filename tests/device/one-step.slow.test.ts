@@ -82,7 +82,9 @@ describe.skipIf(lacksPlugins())('in one step on the device', () => {
     const baseOf = async (seed: number) => new TrainedModel(layers, (await run({ model: layers, seed, until: { steps: 1 } })).model.values)
 
     it.each(['cpu', 'gpu'] as const)('a checkpoint of the %s resumes on the other device', async (device) => {
-      const spec = { model: await baseOf(1), fabric: 'virtual', precision: 'float32', keepBest: true, validation: 0.2 } as const
+      // On 512 features, the usual rate is unstable, and amplifies the rounding errors of some processors.
+      const optimizer = optim.sgd({ learningRate: 0.01 })
+      const spec = { model: await baseOf(1), optimizer, fabric: 'virtual', precision: 'float32', keepBest: true, validation: 0.2 } as const
       const out = join(home, `frozen-${device}`)
       await run({ ...spec, device, until: { steps: 12 }, out })
       const [resumed, whole] = [await run({ ...spec, device: device === 'cpu' ? 'gpu' : 'cpu', resume: out }), await run(spec)]
