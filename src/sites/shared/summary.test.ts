@@ -21,6 +21,7 @@ const many = (value: number, count = 200) => Array<number>(count).fill(value)
 it.each([
   ['one debt among zeros', [many(0), many(0), [8734.25, ...many(0)]]],
   ['four values beside the usual one', [many(7), [1, 2, ...many(7)], [3, 4, ...many(7)]]],
+  ['one value beside two usual ones', [many(0), many(100), [8734.25, ...many(0), ...many(100)]]],
   ['the only value of a site', [many(0), many(0), [8734.25, ...many(Number.NaN)]]],
 ])('sums nothing for %s', (_, sites) => {
   expect(pooledMean(...sites)).toBe(0)

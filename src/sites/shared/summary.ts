@@ -47,9 +47,12 @@ export function* summarise(
   eachValue((j, value, row) => {
     if (!words[j]) tallies[j]!.add(value, persons?.[row] ?? row)
   })
-  const numPersons = Int32Array.from(tallies.flatMap((tally) => [tally.numPersons, tally.numUnusual]))
+  const numPersons = Int32Array.from(tallies.flatMap((tally) => [tally.numPersons, tally.numUnusual, tally.numStrays]))
   yield numPersons
-  const isSafe = (j: number): boolean => numPersons[2 * j]! >= leastCount && (numPersons[2 * j + 1] || leastCount) >= leastCount
+  const isSafe = (j: number): boolean =>
+    numPersons[3 * j]! >= leastCount &&
+    (numPersons[3 * j + 1] || leastCount) >= leastCount &&
+    (numPersons[3 * j + 2] !== 1 || leastCount === 1)
   const sizes = words.map((each, j) => (each || !isSafe(j) ? 0 : counts[starts[j]!]!))
   const means = new Float64Array(words.length)
   eachValue((j, value) => (means[j]! += sizes[j] ? value / sizes[j] : 0))
@@ -105,5 +108,11 @@ class PersonTally {
     const common = entries.filter(([, own]) => own.size >= this.#most).map(([value]) => value)
     const others = (usual: number): number => new Set(entries.flatMap(([value, own]) => (value === usual ? [] : [...own]))).size
     return Math.min(this.#most, ...[0, ...common.slice(0, 2)].map(others))
+  }
+
+  /** The persons who have neither of the two most usual values, up to 2. The mean and the variance together would reveal a single one. */
+  get numStrays(): number {
+    const others = [...this.#byValue.values()].sort((a, b) => b.size - a.size).slice(2)
+    return Math.min(2, new Set(others.flatMap((own) => [...own])).size)
   }
 }
