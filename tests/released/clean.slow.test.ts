@@ -1,5 +1,5 @@
 /** `tutti clean` removes the rows and ids from what 0.5.0 has stored, and the answers stay those of that release. */
-import { chmodSync, cpSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { tutti } from '../cli/run-command.ts'
@@ -11,7 +11,8 @@ import { answerOf } from './programs/0.5.0/outcome.ts'
 
 workingFolder('clean')
 const json = (file: string) => JSON.parse(readFileSync(file, 'utf8'))
-const withMail = () => ['models', 'stopped'].flatMap(filesIn).filter((file) => readFileSync(file).includes('@example'))
+const withMail = () =>
+  ['models', 'stopped', 'comparison', 'suite'].flatMap(filesIn).filter((file) => readFileSync(file).includes('@example'))
 
 async function printed(line: string) {
   const { exitCode, stdout, stderr } = await tutti(...line.split(' '), '--json')
@@ -21,15 +22,15 @@ async function printed(line: string) {
 
 beforeAll(async () => {
   cpSync(join(import.meta.dirname, '0.5.0'), '.', { recursive: true })
-  expect(withMail()).toHaveLength(11)
-  await printed(`clean ${globSync('{models,stopped}/*').join(' ')}`)
+  expect(withMail().length).toBeGreaterThan(11)
+  await printed('clean models stopped comparison suite')
 })
 
 it('leaves no address, and has nothing to do the second time', async () => {
   expect(withMail()).toEqual([])
   const [network, forecaster] = await printed('clean models/network models/forecaster')
   expect(network.changed).toEqual([])
-  expect(network.remaining.at(-1).text).toContain('all categories or words of region')
+  expect(network.remaining.at(-1).text).toContain('the categories of region (4), plan (3)')
   expect(forecaster.remaining).toEqual([{ file: 'model.safetensors', text: 'the names and the history of the series' }])
 })
 

@@ -22,7 +22,7 @@ export const addClean: AddCommand = (program, { output }) => {
       const results = await Array.fromAsync(paths, async (path) => ({ path, ...(await clean(path)) }))
       const texts = results.flatMap(({ path, changed, remaining }) => [
         changed.length > 0 ? `cleaned ${shownText(path)}\n${lines(changed)}` : `nothing to remove from ${shownText(path)}`,
-        ...(remaining.length > 0 ? [`it still contains\n${lines(remaining)}`] : []),
+        ...(remaining.length > 0 ? [`its answers need these, so it still contains them\n${lines(remaining)}`] : []),
       ])
       output.result(results, () => texts.join('\n'))
     })

@@ -1,6 +1,6 @@
 /** Removes rows, names and secrets from a model or a run folder that a version up to 0.5.0 has saved. */
 import { chmodSync, existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { requireLocalPath } from '../../base/files/local-path.ts'
 import { objectIn } from '../../base/files/object-in.ts'
@@ -16,6 +16,9 @@ import { contentsOf } from '../model-contents.ts'
 import { openForecaster, openSaved } from '../open-saved.ts'
 import { cleanProfile } from '../trust/profile.ts'
 import { cleanModel } from './clean-model.ts'
+import { personKindOf } from '../../data/preprocessing/persons.ts'
+import type { ColumnInfo } from '../../data/preprocessing/table.ts'
+import { OnnxModel } from '../onnx-model.ts'
 
 /** A fact about one file. The path is relative to the cleaned folder. */
 export interface FileNote {
@@ -29,6 +32,7 @@ export interface Cleaned {
   readonly remaining: FileNote[]
 }
 
+const models = ['best.onnx', 'model.onnx', 'model.safetensors']
 const records = ['config.json', 'command.json', 'fit.json', 'comparison.json', 'results.json']
 
 /** The sections of a report that may quote single rows. */
@@ -40,37 +44,44 @@ export async function clean(path: string): Promise<Cleaned> {
   requireLocalPath('clean', path)
   const cleaned: Cleaned = { changed: [], remaining: [] }
   const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory()
-  const folders = isFolder ? [path, ...globSync('earlier/*/', { cwd: path }).map((name) => join(path, name))] : []
-  if (isFolder === undefined || (isFolder && !readdirSync(path).some((name) => isModel(name) || records.includes(name))))
+  const inside = isFolder ? globSync(`**/{${[...models, ...records].join()}}`, { cwd: path }) : []
+  const folders = new Set(inside.map((file) => join(path, dirname(file))).sort())
+  if (isFolder === undefined || (isFolder && folders.size === 0))
     throw new ConfigError(
       `clean: ${path} ${isFolder ? 'has no model or record' : 'does not exist'} — expected a run folder or a model file`,
     )
-  if (isFolder) requireUnlocked(path)
-  else await cleanModelFile(path, cleaned)
+  for (const dir of folders) requireUnlocked(dir)
+  if (!isFolder) await cleanModelFile(path, cleaned)
   for (const dir of folders) await cleanFolder(dir, cleaned)
   const short = (note: FileNote): FileNote => (isFolder ? { ...note, file: relative(path, note.file) || '.' } : note)
   return { changed: cleaned.changed.map(short), remaining: cleaned.remaining.map(short) }
 }
 
-const isModel = (name: string): boolean => /^(model|best)\.(onnx|safetensors)$/.test(name)
-
 /** @returns the columns that the model does not read */
 async function cleanModelFile(file: string, { changed, remaining }: Cleaned): Promise<ReadonlySet<string>> {
   await using model = (await openForecaster('clean', file)) ?? (await openSaved('clean', file)).model
-  const { removed, kept } = cleanModel(file)
+  const unused = unusedColumns(model[answerer]())
+  const { removed, listed: columns, spelled } = cleanModel(file, unused)
   if (removed.size > 0) changed.push({ file, text: `removed the values of ${listed([...removed])}` })
-  const { features = [], person } = 'system' in model ? model.table : {}
-  const isOldStream = person === undefined && !features.some(({ words }) => words?.some((word) => word.startsWith('(hidden ')))
-  for (const { name, words } of features) if (isOldStream && words) kept.add(name)
-  const rare = kept.size > 0 ? [`all categories or words of ${listed([...kept])} (a new fit leaves out rare ones)`] : []
-  remaining.push(...[...contentsOf(model), ...rare].map((text) => ({ file, text })))
-  return unusedColumns(model[answerer]())
+  const counts = (some: readonly ColumnInfo[] = []): string => some.map(({ name, words }) => `${name} (${words!.length})`).join(', ')
+  const { persons, others } = Object.groupBy(columns.values(), (column) =>
+    personKindOf(column, () => column.words!.keys()) ? 'persons' : 'others',
+  )
+  const texts = [
+    persons && `the persons of ${counts(persons)}. Fit it again before you share it`,
+    ...contentsOf(model),
+    others && `the categories of ${counts(others)}`,
+    spelled.size > 0 && `the words of ${listed([...spelled])}`,
+    model instanceof OnnxModel && 'all words and training rows that the estimator had before its export',
+  ]
+  remaining.push(...texts.filter((text) => typeof text === 'string').map((text) => ({ file, text })))
+  return unused
 }
 
 async function cleanFolder(dir: string, cleaned: Cleaned): Promise<void> {
   const note = (name: string, text: string): void => void cleaned.changed.push({ file: join(dir, name), text })
   let unused: ReadonlySet<string> = new Set()
-  for (const name of readdirSync(dir).filter(isModel).sort()) unused = await cleanModelFile(join(dir, name), cleaned)
+  for (const name of models.filter((each) => existsSync(join(dir, each)))) unused = await cleanModelFile(join(dir, name), cleaned)
   if (cleanBackground(dir, unused)) note(backgroundFile, 'replaced the training rows with made-up ones')
   if (cleanProfile(dir, unused)) note('profile.json', 'removed rare categories, and rounded the numbers')
   const isOld = !rowRulesOf(dir).hidesRows
