@@ -77,7 +77,7 @@ describe('a web server', () => {
     }
     const [out, address] = [join(home, 'signed'), at('my.csv?X-Amz-Signature=secret&v=2', 'ann:se%23cret@')]
     expect((await tutti('fit', address, ...logistic, '--out', out)).exitCode).toBe(0)
-    expect(textsIn(out)).toContain(at('my.csv?v=2'))
+    expect(textsIn(out)).toMatch(/127\.0\.0\.1:\d+\/hidden-\w{8}\/my\.csv"/)
     const refused = await tutti('data', 'show', at('my.csv?token=secret', 'ann:secret@'), '--json')
     expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/^tutti: .*my.csv cannot be read .*HTTP 403.*\n$/) })
     expect(textsIn(out) + refused.stdout + refused.stderr).not.toMatch(/cret/)

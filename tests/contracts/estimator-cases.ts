@@ -124,6 +124,7 @@ const terms = {
   analyzer: 'charWb',
   ngramRange: [1, 2],
   minDf: 2,
+  hideRare: true,
   maxDf: 0.5,
   maxFeatures: 2,
   stopWords: 'english',
@@ -211,7 +212,7 @@ export const entries: Readonly<Record<string, Entry>> = {
   MLPClassifier: entry('classes', network, smallNetwork),
   MLPRegressor: entry('values', { ...network, scaleTarget: true }, smallNetwork),
   MatrixFactorization: entry('ratings', { ...factors, learningRate: 0.001, slowing: 1 }),
-  MinMaxScaler: entry('nothing', { featureRange: [1, 2], clip: true }),
+  MinMaxScaler: entry('nothing', { featureRange: [1, 2], clip: true, hideExtremes: true }),
   MiniBatchKMeans: entry('nothing', { ...means, batchSize: 16, maxNoImprovement: 1 }),
   MultinomialNB: entry('classes', { alpha: 99, fitPrior: false, classPrior: [0.1, 0.9] }),
   Normalizer: entry('nothing', { norm: 'l1' }),
@@ -223,6 +224,7 @@ export const entries: Readonly<Record<string, Entry>> = {
     handleUnknown: given({ minFrequency: 2 }, 'infrequentIfExist'),
     minFrequency: 2,
     maxCategories: 2,
+    hideRare: given({ handleUnknown: 'infrequentIfExist' }, true),
   }),
   OrdinalEncoder: entry('words', {
     categories: [
@@ -232,6 +234,7 @@ export const entries: Readonly<Record<string, Entry>> = {
     unknownValue: 9,
     encodedMissingValue: 8,
     minFrequency: 3,
+    hideRare: true,
     maxCategories: 2,
     handleUnknown: given({ minFrequency: 2 }, 'infrequentIfExist'),
   }),
@@ -269,8 +272,8 @@ export const entries: Readonly<Record<string, Entry>> = {
   ),
   SimpleImputer: entry('gaps', { strategy: 'mostFrequent', fillValue: given({ strategy: 'constant' }, 9) }),
   StandardScaler: entry('nothing', { withMean: false, withStd: false }),
-  StringEncoder: entry('names', { ...crossFitted, analyzer: 'word', nComponents: 1, maxScores: 1 }),
-  TargetEncoder: entry('names', { ...crossFitted, smooth: 9, poolRare: true }),
+  StringEncoder: entry('names', { ...crossFitted, analyzer: 'word', nComponents: 1, maxScores: 1, hideRare: true }),
+  TargetEncoder: entry('names', { ...crossFitted, smooth: 9, poolRare: true, hideRare: given({ smooth: 0 }, true) }),
   TfidfVectorizer: entry('texts', { ...terms, sublinearTf: true, norm: 'l1', useIdf: false, smoothIdf: false }),
   TruncatedSVD: entry('wide', { nComponents: 1, algorithm: 'arpack', nIter: 1, nOversamples: 1, seed: 2 }),
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { chmodSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { resolve } from 'node:path'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   autofit,
   data,
@@ -177,4 +177,62 @@ it('an ensemble whose members hide categories gives the same answers as ONNX', s
 it('stops if all columns name persons', async () => {
   const rows = Array.from({ length: 60 }, (_, row) => ({ patient: `p${row % 20}`, ill: row % 2 ? 'yes' : 'no' }))
   await expect(pipeline().fit(data.fromRecords(rows, { target: 'ill' }))).rejects.toThrow(/patient names persons.*categorical/)
+})
+
+describe('the persons of a table', () => {
+  const savedText = async (rows: object[], options = {}) => {
+    const { model } = await autofit(data.fromRecords(rows, { target: 'y' }), {
+      estimator: 'ridge',
+      out: 'persons',
+      overwrite: true,
+      ...options,
+    })
+    return {
+      model,
+      text: filesIn('persons')
+        .map((file) => readFileSync(file, 'latin1'))
+        .join(),
+    }
+  }
+  const returning = (length: number, column: string) =>
+    Array.from({ length }, (_, row) => ({
+      [column]: `qzplanted${row % (length / 5)}x`,
+      diagnosis: row % (length / 5) === 3 ? 'qzplanteditis' : ['flu', 'cold'][row % 2],
+      age: row % 47,
+      y: (row % 47) + 0.5,
+    }))
+
+  it.each([
+    ['name', 300, {}],
+    ['IBAN', 300, {}],
+    ['case', 300, { split: 'by:case' }],
+    ['patient_id', 60_000, {}],
+  ])('stay hidden in the column %s of %i rows', slowExcept(0, 2), async (column, length, options) => {
+    expect((await savedText(returning(length, column), options)).text).not.toMatch(/qzplanted\w/)
+  })
+
+  it('stay hidden in a table on the disk', slow, async () => {
+    const rows = returning(60_000, 'patient_id')
+    writeFileSync('large.csv', [Object.keys(rows[0]), ...rows.map(Object.values)].join('\n'))
+    vi.stubEnv('TUTTI_SCRATCH_ABOVE', '100000')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    for (const flags of ['--out large', '--split by:patient_id --out large-groups'])
+      await succeeds(`fit large.csv --estimator ridge ${flags}`)
+    expect({ ...leaksIn('large'), ...leaksIn('large-groups') }).toEqual({})
+  })
+
+  it('hide neither amounts, nor the categories of others beside one frequent customer', async () => {
+    const rows = Array.from({ length: 1000 }, (_, row) => {
+      const [city, amount] = [row < 60 ? 20 : row % 20, (row * 7) % 31]
+      return { customer: row < 60 ? 'c' : `c${row % 301}`, city: `city${city}`, revenue_per_customer: amount, y: 10.5 * city + 5 * amount }
+    })
+    const { model, text } = await savedText(rows)
+    expect(text).not.toContain('city20')
+    expect(model.score(data.fromRecords(rows, { target: 'y' }))).toBeGreaterThan(0.95)
+  })
+
+  it('stay hidden in a table that has each row twice', async () => {
+    const rows = Array.from({ length: 400 }, (_, row) => ({ code: `qzplanted${row % 200}x`, age: row % 40, y: (row % 40) + 0.5 }))
+    expect((await savedText(rows)).text).not.toMatch(/qzplanted\d/)
+  })
 })

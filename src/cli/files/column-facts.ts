@@ -10,7 +10,8 @@ import { formatCount } from '../../base/text/format.ts'
 import { type ColumnInfo, isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { formatTable } from '../terminal/table.ts'
 import { withTableFlags } from '../options/table-flags.ts'
-import { hidesRowsOf, personColumns } from '../../data/preprocessing/private-values.ts'
+import { hidesRowsOf } from '../../data/preprocessing/private-values.ts'
+import { personColumns } from '../../data/preprocessing/persons.ts'
 import { usualRowRules } from '../../data/row-rules.ts'
 
 /** A summary of one column of a table. */
@@ -114,12 +115,12 @@ export function leftOut(names: readonly string[], dataset: Dataset): string[] {
 }
 
 /** The note about the columns that the automatic preprocessing drops. @param kept - The positions of ids that are used anyway */
-export function droppedIds(dataset: Dataset, kept: readonly number[] = []): string[] {
+export function droppedIds(dataset: Dataset, kept: readonly number[] = [], rules = usualRowRules): string[] {
   const table = tableOf(dataset)
   const ids = idColumns(table, kept)
-  const persons = hidesRowsOf(table, usualRowRules) ? personColumns(table).filter((at) => !kept.includes(at)) : []
+  const persons = hidesRowsOf(table, rules) ? personColumns(table).filter((at) => !kept.includes(at)) : []
   const names = persons.map((at) => table.columns[at]!.name).filter((name) => !ids.includes(name))
-  const ofPersons = `not learned, so that the model names no persons: ${names.map(namesInFile(dataset)).join(', ')} (--categorical keeps such a column)`
+  const ofPersons = `not learned, so that the model names no persons: ${names.map(namesInFile(dataset)).join(', ')} (this may cost accuracy; --categorical keeps such a column)`
   return [...leftOut(ids, dataset), ...(names.length > 0 ? [ofPersons] : [])]
 }
 

@@ -1,12 +1,13 @@
 /** The rules for the paths of all commands. They apply before a command starts any work. */
 import type { Command } from 'commander'
 import { requireLocalPath } from '../../base/files/local-path.ts'
-import { remoteKind, withoutKeys } from '../../data/remote/remote-source.ts'
+import { remoteKind } from '../../data/remote/remote-source.ts'
 import { isBrokerUrl } from '../../fabric/broker/broker-url.ts'
 import type { Output } from '../terminal/output.ts'
 import { declaredPaths, givenPaths, ofKind, type PathUse, textsOf } from './declared-paths.ts'
 import { fetchInputs } from './remote-paths.ts'
-import { maskFor, onlyOwner, withMask } from '../../base/files/private-files.ts'
+import { withMask } from '../../base/files/private-files.ts'
+import { maskOfInput } from '../../data/files/as-private-as.ts'
 
 /** @throws {ConfigError} if the value has an address, unless that leads to rows that can be fetched */
 export function refuseAddresses(where: string, kind: PathUse['kind'], value: unknown): void {
@@ -16,12 +17,6 @@ export function refuseAddresses(where: string, kind: PathUse['kind'], value: unk
     const isQueue = kind === 'source' && isBrokerUrl(path)
     if (!isTable && !isQueue) requireLocalPath(where, path)
   }
-}
-
-/** A link on the web is open to everyone, unless it has a secret. Pipes, buckets, databases and brokers may be private. */
-function maskOfInput(path: string): number {
-  if (remoteKind(path) === 'http') return withoutKeys(path) === path ? 0 : onlyOwner
-  return remoteKind(path) !== undefined || isBrokerUrl(path) ? onlyOwner : maskFor(path)
 }
 
 /**

@@ -15,6 +15,7 @@ import { withoutWarnings } from '../../base/warn.ts'
 import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { usualRowRules } from '../../data/row-rules.ts'
+import type { RowRules } from '../../data/row-rules.ts'
 
 /** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
 export type RoomCheck = (sample: Dataset, factor: number) => Promise<void>
@@ -163,9 +164,15 @@ export async function withTestRows(data: Dataset, { split, seed }: Pick<RunSetti
  * Prints what the reader assumed about the file.
  * @param preprocessed - The rows that get the automatic preprocessing, which drops ID columns
  */
-export async function noteAssumptions(read: Dataset, task: RunSettings['task'], output: Output, preprocessed?: Dataset): Promise<void> {
+export async function noteAssumptions(
+  read: Dataset,
+  task: RunSettings['task'],
+  output: Output,
+  preprocessed?: Dataset,
+  rules?: RowRules,
+): Promise<void> {
   const { assumptions, classesAlike, columnsAlike, droppedIds, numbersAsClasses } = await import('./column-facts.ts')
   for (const text of [...assumptions(read), ...numbersAsClasses(read, task), ...classesAlike(read), ...columnsAlike(read)])
     output.note(text)
-  for (const text of preprocessed ? droppedIds(preprocessed) : []) output.note(text)
+  for (const text of preprocessed ? droppedIds(preprocessed, [], rules) : []) output.note(text)
 }

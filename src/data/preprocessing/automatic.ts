@@ -25,7 +25,8 @@ import { wordsIn } from './terms.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
 import { withTexts } from '../splits/kept-texts.ts'
-import { hidesRowsOf, personColumns, sharedFrom } from './private-values.ts'
+import { hidesRowsOf } from './private-values.ts'
+import { personColumns } from './persons.ts'
 import { usualRowRules } from '../row-rules.ts'
 import { DataError } from '../../base/errors.ts'
 
@@ -100,8 +101,7 @@ export function automaticPreparation(
   const spelled = places('many categories', 'text').filter((at) => !needsOnlyCodes.includes(at))
   const gaps = mayHaveGaps(rows) ? [...numeric, ...(isForTrees ? places('category') : [])] : []
   const takesTerms = encodings.isWide && (target?.hasClasses !== false || table.rows >= fewestRowsForTerms)
-  const pooling =
-    hidesRows && ({ handleUnknown: 'infrequent_if_exist', hideBelow: places('category').map((at) => sharedFrom(table, at)) } as const)
+  const pooling = hidesRows && ({ handleUnknown: 'infrequent_if_exist', hideRare: true } as const)
   const entries: ColumnSteps[] = [
     ['numbers', isForTrees ? 'passthrough' : numbers, numeric],
     ...dateSteps(table, encodings),
@@ -113,7 +113,7 @@ export function automaticPreparation(
       places('category'),
     ],
     ...many.flatMap((at) => categorySteps(table, at, encodings, many.length)),
-    ...(isLean ? [] : spelled).map((at) => stringSteps(table, at, takes, encodings)),
+    ...(isLean ? [] : spelled).map((at) => stringSteps(at, takes, encodings)),
     ...(takesTerms ? places('text').flatMap((at) => termSteps(table, at, many.length, encodings)) : []),
     ...embeddingSteps(takes, embedded),
   ]
@@ -151,7 +151,7 @@ function categorySteps(
   const values = presentIn(table, at)
   const { size } = new Set(values)
   if (size > 0.9 * values.length) return []
-  const hiding = hidesRows && { hideBelow: sharedFrom(table, at) }
+  const hiding = hidesRows && { hideRare: true }
   if (isLean) return table.columns[at].words ? [[`ranks ${at}`, new OrdinalEncoder({ unknownValue: Number.NaN, ...hiding }), [at]]] : []
   const usesTarget = target && (!target.hasClasses || hasFewClasses(target))
   // Without pooling, a category with one row would get the overall mean in training, but its own target in predictions.
@@ -179,26 +179,22 @@ const hasFrequentCodes = ({ columns, rows }: Table, at: number): boolean =>
   columns[at].words!.length < Math.min(mostCodes, rows / rowsPerCode)
 
 /** The step for the parts of the words in names and free text. */
-function stringSteps(table: Table, at: number, takes: ModelInput, { isForTrees, numbers, target, hidesRows }: Encodings): ColumnSteps {
-  const hiding = hidesRows && { hideBelow: sharedFrom(table, at, wordsIn) }
+function stringSteps(at: number, takes: ModelInput, { isForTrees, numbers, target, hidesRows }: Encodings): ColumnSteps {
+  const hiding = hidesRows && { hideRare: true }
   // Standardising a nearly constant component would give new texts huge values. So components are left out, or keep their scale.
   const encoder = new StringEncoder({ ...(target ? { nComponents: isForTrees ? 8 : 0 } : { maxScores: 0 }), ...hiding })
   return [`text ${at}`, target || takes.endsWith('shares') ? [encoder, ...numbers] : encoder, [at]]
 }
 
-/** The step that gives each word of free text a sparse column, unless no word is frequent enough. */
+/** The step that gives each word of free text a sparse column, unless the texts have no words. */
 function termSteps(table: Table, at: number, sharers: number, { hidesRows }: Encodings): ColumnSteps[] {
-  const minDf = hidesRows ? sharedFrom(table, at, wordsIn) : 1
+  const options = { analyzer: 'multilingual', sublinearTf: true, maxFeatures: Math.ceil(mostSparse / sharers) } as const
   const present = presentIn(table, at)
-  const counts = new Map<string, number>()
-  const isFrequent = (term: string): boolean => counts.set(term, (counts.get(term) ?? 0) + 1).get(term)! >= minDf
   const hasTerms = [...cutRange({ start: 0, end: present.length }, 256)].some(({ start, end }) => {
     const { words, values } = withTexts({ ...table.columns[at], values: present.subarray(start, end) })
-    return values.some((code) => new Set(wordsIn(words![code])).values().some(isFrequent))
+    return values.some((code) => wordsIn(words![code]).length > 0)
   })
-  const maxFeatures = Math.ceil(mostSparse / sharers)
-  const weighting = new TfidfVectorizer({ analyzer: 'multilingual', sublinearTf: true, maxFeatures, ...(hidesRows && { minDf }) })
-  return hasTerms ? [[`terms ${at}`, weighting, [at]]] : []
+  return hasTerms ? [[`terms ${at}`, new TfidfVectorizer({ ...options, ...(hidesRows && { hideRare: true }) }), [at]]] : []
 }
 
 /** The features of one part of a date. */

@@ -14,6 +14,8 @@ export interface CountVectorizerOptions {
   readonly ngramRange?: readonly [fewest: number, most: number]
   /** Drop terms that occur in fewer texts than this. A value below 1 is a fraction of all texts (default: 1). */
   readonly minDf?: number
+  /** Whether to save no term that only one row or person has (default: false). */
+  readonly hideRare?: boolean
   /** Drop terms that occur in more texts than this. A value up to 1 is a fraction of all texts (default: 1, which drops none). */
   readonly maxDf?: number
   /** Keep only this many of the most frequent terms (default: all). */
@@ -40,6 +42,7 @@ export const countOptions = {
   analyzer: oneOf('word', 'char', 'char_wb', 'multilingual'),
   ngramRange,
   minDf: kinds.positive,
+  hideRare: kinds.flag,
   maxDf: kinds.positive,
   maxFeatures: kinds.count,
   stopWords,

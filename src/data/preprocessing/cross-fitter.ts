@@ -39,7 +39,7 @@ export function crossFitter<Fact>(
     const target = foldedTarget(kind, given, options)
     return function* (column) {
       yield* []
-      const { fact, readers } = encoder.fit(column.whole(), target)
+      const { fact, readers } = encoder.fit({ ...column, ...column.whole() }, target)
       return { fact, training: { readers } }
     }
   }

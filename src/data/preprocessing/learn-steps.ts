@@ -4,7 +4,7 @@ import type { GivenTarget } from './fit-target.ts'
 import type { Learning, Summary } from './passes/pass.ts'
 import { joinSpreads, type Spread } from './passes/spread.ts'
 import { readSource, type Request, type Source } from './passes/summarise.ts'
-import { isTargetRule, type LearnedColumn, type Rule, type Step } from './rule.ts'
+import { hidesRare, type Personal, isTargetRule, type LearnedColumn, type Rule, type Step } from './rule.ts'
 import type { Table } from './table.ts'
 
 /** The results of cross-fitted first steps on the columns of one table, which several transformers may share. */
@@ -16,6 +16,7 @@ export interface Fitting {
   readonly target: GivenTarget
   readonly isLarge: boolean
   readonly known?: CrossFits | undefined
+  personalIn(column: number): Personal
 }
 
 /** A generator that yields its requests for each pass over the rows, and gets their summaries. */
@@ -53,7 +54,10 @@ export function* learnSteps(fitting: Fitting, sources: readonly Source[], steps:
     const shared = { rows: table.rows, isLarge, numColumns: inputs.flat().length }
     const askings = all.map(({ source, spreads }, i) => {
       const whole = (at: number) => readSource(table, source, 0, table.rows)[at]
-      const learnings = inputs[i].map((column, at) => learn({ ...column, ...shared, whole: () => whole(at) }, source, spreads[at]))
+      const personal = source.steps.length === 0 && hidesRare(step) ? fitting.personalIn(source.columns[0]) : undefined
+      const learnings = inputs[i].map((column, at) =>
+        learn({ ...column, ...shared, personal, whole: () => whole(at) }, source, spreads[at]),
+      )
       return learnSource(source, step, learnings)
     })
     all = yield* together(askings)

@@ -13,11 +13,13 @@ import { type Fitted, outputColumns, rowsPerBlock, Transformation } from './fitt
 import { remembered } from './remembered.ts'
 import { asDense, type RowBlock } from './row-block.ts'
 import type { LearnedRows, RowRule } from './row-rule.ts'
-import { isRowRule, type Part, requireNumbers, type Step } from './rule.ts'
+import { hidesRare, isRowRule, type Part, type Personal, requireNumbers, type Step } from './rule.ts'
 import { type ColumnInfo, type Table, tableOf } from './table.ts'
 import { keptTextsOf } from '../splits/kept-texts.ts'
 import type { Categories } from './one-hot-encoder.ts'
 import { withOnly } from './private-values.ts'
+import { groupTensorOf, personalValues, personalWords, withOwners } from './persons.ts'
+import { groupsOf } from './training-table.ts'
 
 /**
  * Fits the steps of every part. All parts share each pass over the rows. Cross-fitted steps get their `training`.
@@ -26,7 +28,14 @@ import { withOnly } from './private-values.ts'
  */
 export function learn(table: Table, parts: readonly Part[], target: GivenTarget, large?: Dataset, known?: CrossFits): Fitted {
   const { isNamed, dtype } = table
-  const asking = together(parts.map((part) => learnPart({ table, target, known, isLarge: large !== undefined }, part)))
+  const coded = parts.filter(({ steps }) => hidesRare(steps[0]) && !steps[0].rule.takesTexts).flatMap(({ columns }) => columns)
+  const owned = withOwners(table, large ? groupsOf(large) : groupTensorOf(target.foldRule))
+  const values = personalValues(owned, [...new Set(coded)], large)
+  const personalIn = (at: number): Personal => ({
+    values: values.get(at) ?? new Set(),
+    words: (wordsOf) => personalWords(owned, at, wordsOf),
+  })
+  const asking = together(parts.map((part) => learnPart({ table, target, known, personalIn, isLarge: large !== undefined }, part)))
   let state = asking.next()
   while (!state.done) state = asking.next(large ? summariseSplits(large, table, state.value) : summariseTable(table, state.value))
   return { columns: storedColumns(table, state.value), isNamed, dtype, parts: state.value }
@@ -51,7 +60,7 @@ function storedColumns(table: Table, parts: readonly Part[]): readonly ColumnInf
 /** The words of a column, without those that its encoders hide. */
 function shownWords(words: readonly string[], parts: readonly Part[], at: number): readonly string[] {
   const readers = parts.filter(({ columns }) => columns.includes(at))
-  const hides = readers.some(({ steps }) => steps[0] && 'hideBelow' in steps[0].options && !steps[0].rule.takesTexts)
+  const hides = readers.some(({ steps }) => hidesRare(steps[0]) && !steps[0].rule.takesTexts)
   if (!hides || readers.some(({ steps }) => steps.length === 0)) return words
   const facts = readers.map(({ columns, steps }) => steps[0].facts?.[columns.indexOf(at)] as Partial<Categories> | undefined)
   return withOnly(words, new Set(facts.flatMap((fact) => [...(fact?.own ?? []), ...(fact?.infrequent ?? [])])))

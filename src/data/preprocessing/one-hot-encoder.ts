@@ -3,11 +3,12 @@ import { ConfigError, DataError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
 import { remembered } from './remembered.ts'
 import { type Learning, summaryOf } from './passes/pass.ts'
-import { elementKinds, type Lowered, type Rule } from './rule.ts'
+import { elementKinds, type LearnedColumn, type Lowered, type Rule } from './rule.ts'
 import { lowerKept } from './selection/keep-columns.ts'
 import type { Column, ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
 import { upTo } from '../../base/up-to.ts'
+import { fewestRowsOf, hiddenMark } from './private-values.ts'
 
 /** A category of a column. `null` is the category of missing values. */
 export type Category = string | number | null
@@ -25,8 +26,8 @@ export interface OneHotEncoderOptions {
   readonly minFrequency?: number
   /** Maximum number of output columns per input column. The rarest categories share the last one. */
   readonly maxCategories?: number
-  /** Categories with fewer rows than this are not saved, and count as unknown. A list has one number for each column (default: 1). */
-  readonly hideBelow?: number | readonly number[]
+  /** Whether to save no category that only one row or person has. It then counts as unknown (default: false). */
+  readonly hideRare?: boolean
 }
 
 /** The check of the option `categories`. */
@@ -35,21 +36,15 @@ export const categoryLists: Kind = {
   fits: (value) => value === 'auto' || (Array.isArray(value) && value.every(kinds.array.fits)),
 }
 
-/** The check of the option `hideBelow`. */
-export const rowCounts: Kind = {
-  expected: 'a number of rows, or one for each column',
-  fits: (value) => [value].flat().every(kinds.count.fits),
-}
-
-/** The value of `hideBelow` for the column at this position. */
-export const hiddenBelow = ({ hideBelow = 1 }: OneHotEncoderOptions, place: number): number =>
-  typeof hideBelow === 'number' ? hideBelow : (hideBelow[place] ?? 1)
-
 /** The categories that have their own column, and the rare ones that share the last column. */
 export interface Categories {
   readonly own: readonly Category[]
   readonly infrequent: readonly Category[]
 }
+
+/** Whether too few rows or persons have a category. @param numValues - The number of categories of the column */
+export const isPrivate = ({ personal }: Pick<LearnedColumn, 'personal'>, category: Category, rows: number, numValues: number): boolean =>
+  category !== null && (rows < fewestRowsOf(numValues) || personal?.values.has(category) === true)
 
 export const encoding: Rule<OneHotEncoderOptions, Categories> = {
   kind: 'OneHotEncoder',
@@ -66,7 +61,8 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
     const all = given ?? [...counts.keys()].sort(inOrder)
     const least = (minFrequency ?? 0) < 1 ? (minFrequency ?? 0) * column.rows : minFrequency!
     const rare = new Set(all.filter((category) => (counts.get(category) ?? 0) < least))
-    const isHidden = (category: Category): boolean => !given && category !== null && counts.get(category)! < hiddenBelow(options, place)
+    const hides = options.hideRare === true && !given
+    const isHidden = (category: Category): boolean => hides && isPrivate(column, category, counts.get(category)!, counts.size)
     if (options.handleUnknown === 'infrequent_if_exist') for (const category of all.filter(isHidden)) rare.add(category)
     // As in scikit-learn, the limit always includes one column for the rare categories.
     if (maxCategories !== undefined && maxCategories < all.length - rare.size + 1) {
@@ -74,8 +70,8 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
       for (const category of byCount.slice(0, all.length - (maxCategories - 1))) rare.add(category)
     }
     // A hidden category that has its own column keeps it, because some models need a fixed number of them.
-    const own = all.filter((category) => !rare.has(category)).map((category, at) => (isHidden(category) ? `(hidden ${at})` : category))
-    return { own, infrequent: [...new Set(Array.from(rare, (category) => (isHidden(category) ? '(hidden)' : category)))] }
+    const own = all.filter((category) => !rare.has(category)).map((category, at) => (isHidden(category) ? hiddenMark(at) : category))
+    return { own, infrequent: [...new Set(Array.from(rare, (category) => (isHidden(category) ? hiddenMark('rest') : category)))] }
   },
 
   apply(column, fact, options) {
@@ -142,7 +138,7 @@ export class OneHotEncoder extends Transformer {
       handleUnknown: oneOf('ignore', 'infrequent_if_exist', 'error'),
       minFrequency: kinds.positive,
       maxCategories: kinds.count,
-      hideBelow: rowCounts,
+      hideRare: kinds.flag,
     })
   }
 

@@ -1,5 +1,5 @@
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
-import { type Categories, type Category, columnOfPlaces, categoryLists, encoding, lowerPlaces, rowCounts } from './one-hot-encoder.ts'
+import { type Categories, type Category, columnOfPlaces, categoryLists, encoding, lowerPlaces } from './one-hot-encoder.ts'
 import { elementKinds, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
@@ -17,8 +17,8 @@ export interface OrdinalEncoderOptions {
   readonly minFrequency?: number
   /** Maximum number of codes per column. The rarest categories share the last one. */
   readonly maxCategories?: number
-  /** Categories with fewer rows than this are not saved, and count as unknown. A list has one number for each column (default: 1). */
-  readonly hideBelow?: number | readonly number[]
+  /** Whether to save no category that only one row or person has. It then counts as unknown (default: false). */
+  readonly hideRare?: boolean
   /** With `infrequent_if_exist`, a new category gets the code of the rare ones, if there are any (default: `use_encoded_value`). */
   readonly handleUnknown?: 'use_encoded_value' | 'infrequent_if_exist'
 }
@@ -94,7 +94,7 @@ export class OrdinalEncoder extends Transformer {
       encodedMissingValue: number,
       minFrequency: kinds.positive,
       maxCategories: kinds.count,
-      hideBelow: rowCounts,
+      hideRare: kinds.flag,
       handleUnknown: oneOf('use_encoded_value', 'infrequent_if_exist'),
     })
   }

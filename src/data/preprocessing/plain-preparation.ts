@@ -9,7 +9,7 @@ import { OrdinalEncoder } from './ordinal-encoder.ts'
 import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
-import { hidesRowsOf, sharedFrom } from './private-values.ts'
+import { hidesRowsOf } from './private-values.ts'
 import { usualRowRules } from '../row-rules.ts'
 
 /** Maximum number of one-hot columns for one text column. */
@@ -27,18 +27,13 @@ export function plainPreparation(rows: TableRows, takes: Taken = 'scaled', embed
       (words !== undefined) === holdsWords && !ids.has(name) && !embedded?.columns.includes(at) ? [at] : [],
     )
   // A recommender answers with its users and items.
-  const hideBelow = takes !== 'codes' && hidesRowsOf(table, rules) ? places(true).map((at) => sharedFrom(table, at)) : undefined
-  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true), hideBelow), ...embeddingSteps(takes, embedded)])
+  const hidesRows = takes !== 'codes' && hidesRowsOf(table, rules)
+  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true), hidesRows), ...embeddingSteps(takes, embedded)])
 }
 
 /** The steps of {@link plainPreparation} for the numeric and the categorical columns at these positions. */
-export function preparationSteps(
-  takes: Taken,
-  numbers: readonly number[],
-  words: readonly number[],
-  hideBelow?: readonly number[],
-): ColumnSteps[] {
-  const hiding = hideBelow && { hideBelow }
+export function preparationSteps(takes: Taken, numbers: readonly number[], words: readonly number[], hidesRows = false): ColumnSteps[] {
+  const hiding = hidesRows && { hideRare: true }
   if (takes === 'codes' || takes === 'codes and gaps')
     return [
       ['numbers', takes === 'codes' ? new SimpleImputer({ strategy: 'median' }) : 'passthrough', numbers],

@@ -1,64 +1,20 @@
-/** Finds the values that belong to a single row or person. Automatic preprocessing keeps them out of the model. */
-import { withTexts } from '../splits/kept-texts.ts'
-import { sampleOf } from './column-kinds.ts'
-import { remembered } from './remembered.ts'
 import type { RowRules } from '../row-rules.ts'
-import { type ColumnInfo, ignoresCase, type Table } from './table.ts'
+import { ignoresCase, type Table } from './table.ts'
 import { countBelow } from '../../base/count-below.ts'
+import { personalValues } from './persons.ts'
 
 /** Sites have withheld their rare values already, and the rows that stand in for theirs have no true counts. */
 export const hidesRowsOf = ({ columns }: Table, { hidesRows }: RowRules): boolean => hidesRows && !ignoresCase(columns)
 
-const person = 'patient|person|customer|client|user|member|employee|student|subject|participant|account|kunde|kunden'
-const personName = new RegExp(
-  `(^|_)((${person})_?(id|key|no|nr|number|code|name)?|(first|last|full|sur|given|family)_?name|e?_?mail(_address)?|phone(_number)?|ssn|mrn)$|^(id|pid|uid)$`,
-)
-const mailAddress = /^[^\s@]+@[^\s@]+\.\w+$/
+/** The fewest rows of a value that may be saved. Two rows may be one that the table has twice, so many values need three. */
+export const fewestRowsOf = (numValues: number): number => (numValues > 50 ? fewestShown : 2)
 
-/** With fewer different values, a column such as `customer` rather says `new` or `returning`. */
-const fewestPersons = 10
+export const fewestShown = 3
 
-/** Whether a column says whose row it is. A column that the user has declared never does. @param read - Returns some of its values */
-export function identifiesPersons({ name, words, date, declared }: ColumnInfo, read: () => Iterable<number>): boolean {
-  const spelled = name.replace(/(?<=[a-z])(?=[A-Z])|[\s.-]+/g, '_').toLowerCase()
-  const hasAddresses = words !== undefined && words.length > 0 && words.slice(0, 20).every((word) => mailAddress.test(word))
-  if (date || (declared && declared !== 'serial') || !(personName.test(spelled) || hasAddresses)) return false
-  const values = new Set(Iterator.from(read()).filter((value) => !Number.isNaN(value)))
-  return values.size >= fewestPersons && values.values().every(Number.isInteger)
-}
+/** It stands for a hidden text. @param key - Makes it unique in its column */
+export const hiddenMark = (key: number | string): string => `(hidden ${key})`
 
-/** The positions of the columns that say whose row it is. */
-export const personColumns = remembered((table: Table): readonly number[] =>
-  table.columns.flatMap((column, at) => (identifiesPersons(column, () => sampleOf(table, at)) ? [at] : [])),
-)
-
-/**
- * The fewest rows that a value of a column needs so that it belongs to more than one row and person.
- * @param partsOf - The values in a text, such as its words (default: the whole text)
- */
-export function sharedFrom(table: Table, at: number, partsOf?: (text: string) => Iterable<string>): number {
-  const persons = personColumns(table)
-  if (persons.includes(at)) return table.rows + 1
-  if (persons.length === 0) return 2
-  const { words, values } = withTexts({ ...table.columns[at], values: sampleOf(table, at) })
-  const parts = Array.from(values, (value): unknown[] => {
-    if (Number.isNaN(value)) return []
-    return partsOf && words ? [...new Set(partsOf(words[value]))] : [value]
-  })
-  const most = Math.max(...persons.map((column) => mostRowsOfOne(parts, sampleOf(table, column))))
-  return Math.max(1, Math.ceil((most * table.rows) / values.length)) + 1
-}
-
-/** The most rows of a value that only one person has. */
-function mostRowsOfOne(parts: readonly (readonly unknown[])[], persons: Float64Array): number {
-  const owners = new Map<unknown, { readonly person: number; rows: number }>()
-  for (const [row, own] of parts.entries())
-    for (const part of own) {
-      const owner = owners.getOrInsertComputed(part, () => ({ person: persons[row], rows: 0 }))
-      owner.rows = owner.person === persons[row] ? owner.rows + 1 : Number.NEGATIVE_INFINITY
-    }
-  return owners.values().reduce((most, { rows }) => Math.max(most, rows), 0)
-}
+export const isHiddenMark = (word: unknown): boolean => typeof word === 'string' && word.startsWith('(hidden ')
 
 /** Rounds a number to one or two digits of the span of its column, so that it is no row's exact value. */
 export function coarse(value: number, span: number, round = Math.round): number {
@@ -80,17 +36,15 @@ export interface Blurrer {
   number(value: number): number
 }
 
-/** Two equal rows may be one row that was saved twice. */
-export const fewestShown = 3
-
 /** @param table - Rows in memory */
 export function blurrerOf(table: Table, at: number): Blurrer {
   const { words } = table.columns[at]
   const sorted = table.read(at, 0, table.rows).filter(Number.isFinite).sort()
-  const least = Math.max(fewestShown, sharedFrom(table, at))
-  const isShared = (value: number, first = countBelow(sorted, value)): boolean => sorted[first + least - 1] === value
+  const personal = personalValues(table, [at]).get(at)!
+  const isShared = (value: number, first = countBelow(sorted, value)): boolean =>
+    sorted[first + fewestShown - 1] === value && !personal.has(words?.[value] ?? value)
   const shown = new Set(words?.filter((_, code) => isShared(code)))
-  const reach = Math.max(least, sorted.length >> 8)
+  const reach = Math.max(2 * fewestShown, sorted.length >> 8)
   return {
     shows: (word) => shown.has(word),
     number(value) {
@@ -108,5 +62,5 @@ export function withOnly(words: readonly string[], shown: ReadonlySet<unknown>):
   if (words.every((word) => shown.has(word))) return words
   return words
     .slice(0, words.findLastIndex((word) => shown.has(word)) + 1)
-    .map((word, code) => (shown.has(word) ? word : `(${code} hidden)`))
+    .map((word, code) => (shown.has(word) ? word : hiddenMark(`code ${code}`)))
 }

@@ -8,8 +8,16 @@ import type { SparsePiece } from './feature-writer.ts'
 import type { RowRule } from './row-rule.ts'
 import type { Column, ColumnInfo } from './table.ts'
 
+/** What only one person has in a column. */
+export interface Personal {
+  readonly values: ReadonlySet<string | number>
+  words(wordsOf: (text: string) => Iterable<string>): ReadonlySet<string>
+}
+
 /** A column to which a step is fitted. */
 export interface LearnedColumn extends ColumnInfo {
+  /** Present for a column of the table, if the step has the option `hideRare`. */
+  readonly personal?: Personal | undefined
   readonly rows: number
   /** Whether workers summarise the splits of the table. Each pass is then slow, and `whole` may not fit into memory. */
   readonly isLarge: boolean
@@ -64,6 +72,10 @@ export interface Step {
   /** The position of the rows that a step with `training` gets. */
   readonly place?: RowPlace
 }
+
+/** Whether a step saves no value of a single row or person. */
+export const hidesRare = (step: Pick<Step, 'options'> | undefined): boolean =>
+  (step?.options as { hideRare?: boolean } | undefined)?.hideRare === true
 
 /** A step for another process. */
 export type PlainStep = Omit<Step, 'rule'> & { readonly kind: string }

@@ -25,8 +25,8 @@ export interface StringEncoderOptions extends CrossFitOptions {
   readonly nComponents?: number
   /** Maximum number of columns that estimate the target, up to 300. With 0, the target is not used (default: 16). */
   readonly maxScores?: number
-  /** Words and sequences in fewer different texts than this are not saved, and count as unknown (default: 1). */
-  readonly hideBelow?: number
+  /** Whether to save no word that only one row or person has. It then counts as unknown (default: false). */
+  readonly hideRare?: boolean
 }
 
 const kind = 'StringEncoder'
@@ -66,18 +66,22 @@ const stringEncoding: TargetRule<StringEncoderOptions, Projection> = {
 /** Fits a column without the target, so all its rows form one fold. */
 function* fitComponents(column: LearnedColumn, options: StringEncoderOptions): Learning<CrossFitted<Projection>> {
   const { isLarge, rows } = column
-  const texts = isLarge ? { ...column, values: yield* learnValues(column) } : column.whole()
+  const texts = isLarge ? { ...column, values: yield* learnValues(column) } : { ...column, ...column.whole() }
   const { fact, readers, ofFolds } = fitColumn(texts, undefined, options)
   return { fact, training: isLarge ? { plan: { by: 'time', numFolds: 1, seed: 0, rows }, ofFolds } : { readers } }
 }
 
-function fitColumn(column: Column, target: FoldedTarget | undefined, options: StringEncoderOptions): Encoded<Projection> {
+function fitColumn(
+  column: Column & Pick<LearnedColumn, 'personal'>,
+  target: FoldedTarget | undefined,
+  options: StringEncoderOptions,
+): Encoded<Projection> {
   const { analyzer: chosen = 'auto', nComponents = target ? 8 : 30, maxScores = 16, seed = options.randomState ?? 1 } = options
   const { texts, places } = distinctTexts(column)
   const areLong = texts.reduce((sum, { length }) => sum + length, 0) > longText * texts.length
   const analyzer = chosen === 'auto' ? (areLong ? 'word' : 'char') : chosen
-  const least = Math.min(options.hideBelow ?? 1, texts.length)
-  const ids = least > 1 ? commonTokens(texts, analyzer, least, mostTokens) : new Map<string, number>()
+  const least = options.hideRare && texts.length > 1 ? 2 : 1
+  const ids = least > 1 ? commonTokens(texts, analyzer, mostTokens, column.personal) : new Map<string, number>()
   const rows = hashGrams(texts, analyzer, ids, least > 1 ? 0 : mostTokens)
   const { hashes, counts } = commonHashes(rows, least)
   renumber(rows, hashes)
@@ -130,6 +134,6 @@ function rounded(weights: Float64Array): number[] {
 export class StringEncoder extends Transformer {
   constructor(options: StringEncoderOptions = {}) {
     const known = { analyzer: oneOf('auto', 'char', 'word'), nComponents: integerIn(0, 300), maxScores: integerIn(0, 300) }
-    super([{ rule: stringEncoding, options }], { ...known, hideBelow: kinds.count, ...crossFitOptions })
+    super([{ rule: stringEncoding, options }], { ...known, hideRare: kinds.flag, ...crossFitOptions })
   }
 }

@@ -5,12 +5,13 @@ import { upTo } from '../../base/up-to.ts'
 import { warn } from '../../base/warn.ts'
 import { type CrossFitOptions, crossFitOptions, endingsOf, type FoldedTarget } from './cross-fitting.ts'
 import { type Moments, momentsOf, outputOf, type TargetRule } from './cross-fitting.ts'
-import { type Categories, type Category, encoding, lowerPlaces } from './one-hot-encoder.ts'
+import { type Categories, type Category, encoding, isPrivate, lowerPlaces } from './one-hot-encoder.ts'
 import { learnWhole } from './passes/learn-column.ts'
 import { crossFitter, type Encoded } from './cross-fitter.ts'
 import { remembered } from './remembered.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
+import type { LearnedColumn } from './rule.ts'
 
 /** Options of {@link TargetEncoder}. */
 export interface TargetEncoderOptions extends CrossFitOptions {
@@ -18,8 +19,8 @@ export interface TargetEncoderOptions extends CrossFitOptions {
   readonly smooth?: 'auto' | number
   /** Whether new categories, and those whose rows are all in one fold, share one mean (default: false). */
   readonly poolRare?: boolean
-  /** Categories with fewer rows than this are not saved, and count as unknown (default: 1). */
-  readonly hideBelow?: number
+  /** Whether to save no category that only one row or person has. It then counts as unknown (default: false). */
+  readonly hideRare?: boolean
 }
 
 /** For each output column, `encodings` has the value of each category, and then that of new ones. */
@@ -93,13 +94,17 @@ function fitColumn(column: Column, target: FoldedTarget, options: TargetEncoderO
   }
 }
 
-function shownCategories(column: Column, target: FoldedTarget, { hideBelow }: TargetEncoderOptions): Categories {
+function shownCategories(
+  column: Column & Pick<LearnedColumn, 'personal'>,
+  target: FoldedTarget,
+  { hideRare }: TargetEncoderOptions,
+): Categories {
   const all = learnWhole(column, (whole) => encoding.learn(whole, {}, 0))
-  if (hideBelow === undefined) return all
+  if (!hideRare) return all
   // A value of a large table stands for many rows, and only the target knows their number.
   const { places, width } = encoding.places!(column, all, {})
   const { counts } = momentsOf(target.values, target, target.numFolds, places, width)
-  return { own: all.own.filter((category, place) => category === null || counts[place] >= hideBelow), infrequent: [] }
+  return { own: all.own.filter((category, place) => !isPrivate(column, category, counts[place], width)), infrequent: [] }
 }
 
 /** The place of each category, or `width` if no other fold can tell its mean. New categories have that place too. */
@@ -133,7 +138,7 @@ const smooth: Kind = { expected: '"auto" or a number of at least 0', fits: (valu
  */
 export class TargetEncoder extends Transformer {
   constructor(options: TargetEncoderOptions = {}) {
-    super([{ rule: targetEncoding, options }], { smooth, poolRare: kinds.flag, hideBelow: kinds.count, ...crossFitOptions })
+    super([{ rule: targetEncoding, options }], { smooth, poolRare: kinds.flag, hideRare: kinds.flag, ...crossFitOptions })
     if (options.shuffle === false && typeof (options.seed ?? options.randomState) === 'number')
       warn('TargetEncoder: seed has no effect without shuffle (pass shuffle: true)')
   }

@@ -9,6 +9,7 @@ import { englishStopWords } from './stop-words.ts'
 import type { Column } from './table.ts'
 import type { TfidfVectorizerOptions } from './tfidf-vectorizer.ts'
 import { sampledShare } from '../splits/kept-texts.ts'
+import { fewestRowsOf, hiddenMark } from './private-values.ts'
 
 /** The options of a vectorizer, and whether it stores a weight for each term (default: false). */
 export type Weighting = TfidfVectorizerOptions & { readonly hasIdf?: boolean }
@@ -194,7 +195,11 @@ export function* learnVocabulary(who: string, column: LearnedColumn, options: We
   const rows = inTexts.reduce((most, count) => Math.max(most, count), Math.round(share * column.rows))
   const [least, most] = [minDf < 1 ? minDf * rows : minDf, maxDf <= 1 ? maxDf * rows : maxDf]
   const kept: string[] = []
-  for (const [term, number] of numbers) if (inTexts[number] >= least && inTexts[number] <= most) kept.push(term)
+  const personal = column.personal?.words((text) => termsIn(text, options))
+  const fewest = Math.max(least, options.hideRare ? fewestRowsOf(numbers.size) : 0)
+  for (const [term, number] of numbers) if (inTexts[number] >= fewest && inTexts[number] <= most && !personal?.has(term)) kept.push(term)
+  // A column without shared words must not stop an automatic fit.
+  if (kept.length === 0 && options.hideRare) return { terms: [hiddenMark('rest')], ...(hasIdf && { idf: [1] }) }
   kept.sort()
   const timesOf = (term: string): number => (binary ? inTexts : inAll)[numbers.get(term)!]
   const byFrequency = (): string[] => kept.sort((a, b) => timesOf(b) - timesOf(a))

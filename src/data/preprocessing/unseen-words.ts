@@ -5,7 +5,8 @@ import { formatCount } from '../../base/text/format.ts'
 import { type TrainedColumns, rawColumns } from './column-block.ts'
 import { remembered } from './remembered.ts'
 import type { Note, RowCheck } from './row-notes.ts'
-import type { Part } from './rule.ts'
+import { isHiddenMark } from './private-values.ts'
+import { hidesRare, type Part } from './rule.ts'
 import type { Categories } from './one-hot-encoder.ts'
 
 /** The number of new categories that the note names per column. */
@@ -26,9 +27,9 @@ const guessesNew = ({ rule, options, facts = [] }: Part['steps'][number], place:
   ((options as { handleUnknown?: string }).handleUnknown === 'infrequent_if_exist' && (facts[place] as Categories).infrequent.length > 0)
 
 /** Whether a step has not saved some categories of training. */
-const hasHidden = ({ options, facts = [] }: Part['steps'][number], place: number): boolean => {
-  const { own = [], infrequent = [] } = ('hideBelow' in options ? facts[place] : {}) as Partial<Categories>
-  return [...own, ...infrequent].some((category) => String(category).startsWith('(hidden'))
+const hasHidden = (step: Part['steps'][number], place: number): boolean => {
+  const { own = [], infrequent = [] } = (hidesRare(step) ? step.facts![place] : {}) as Partial<Categories>
+  return [...own, ...infrequent].some(isHiddenMark)
 }
 
 /** The parts that have categories. Free text is split into words, so a new text is not a new category. */

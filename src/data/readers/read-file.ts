@@ -23,6 +23,7 @@ import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { warningScope } from '../../base/warn.ts'
 import { filesOf } from './splits/file-split.ts'
 import { withTargetColumns } from './target-columns.ts'
+import { withInput } from '../files/as-private-as.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
@@ -57,7 +58,7 @@ export async function readFile<R extends ReaderId = ReaderId>(
       throw withAddresses(error, copy.bucket)
     })
     await tableWorkers?.attach(dataset)
-    return changeDataset(dataset, { source: undefined })
+    return withInput(changeDataset(dataset, { source: undefined }), path)
   }
   const { reader: id, ...rest } = ofFile as { reader?: string } & ReadOptions
   const reader = id === undefined ? await findReader(path, context) : readerById(id)

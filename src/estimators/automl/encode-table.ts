@@ -11,8 +11,6 @@ import { tableOf } from '../../data/preprocessing/table.ts'
 import { TfidfVectorizer } from '../../data/preprocessing/tfidf-vectorizer.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { ColumnLayout } from './families.ts'
-import { sharedFrom } from '../../data/preprocessing/private-values.ts'
-import { termsIn } from '../../data/preprocessing/terms.ts'
 
 /** The first step of every model of a search, and the kinds of the columns that it produces. */
 export interface Encoding {
@@ -30,7 +28,7 @@ const mostWords = 4000
 /**
  * Turns a table into numbers: it drops ids, replaces categories with codes, and free text with TF-IDF weights or embeddings.
  */
-export function encodeTable(data: Dataset, embedded?: Embedded): Encoding {
+export function encodeTable(data: Dataset, embedded?: Embedded, hidesRows = true): Encoding {
   if (!isTable(data))
     return {
       encoder: undefined,
@@ -45,18 +43,10 @@ export function encodeTable(data: Dataset, embedded?: Embedded): Encoding {
   const [numbers, words] = [others.filter((at) => !table.columns[at].words), others.filter((at) => table.columns[at].words)]
   if (others.length + texts.length === 0 && !embedded)
     throw new DataError(`autofit: ${data.name} has no column to learn from — expected at least one that is not an id`)
-  const weighting = (at: number): TfidfVectorizer => {
-    const minDf = sharedFrom(table, at, (text) => termsIn(text, {}))
-    return new TfidfVectorizer({ maxFeatures: Math.floor(mostWords / texts.length), sublinearTf: true, minDf })
-  }
-  const ofTexts = texts.map((at): ColumnSteps => [`text ${at}`, weighting(at), [at]])
+  const weighting = { maxFeatures: Math.floor(mostWords / texts.length), sublinearTf: true, ...(hidesRows && { hideRare: true }) }
+  const ofTexts = texts.map((at): ColumnSteps => [`text ${at}`, new TfidfVectorizer(weighting), [at]])
   const encoder = new ColumnTransformer([
-    ...preparationSteps(
-      'codes and gaps',
-      numbers,
-      words,
-      words.map((at) => sharedFrom(table, at)),
-    ),
+    ...preparationSteps('codes and gaps', numbers, words, hidesRows),
     ...ofTexts,
     ...embeddingSteps('codes and gaps', embedded),
   ])

@@ -35,6 +35,8 @@ export interface TableShape extends ColumnLayout {
   readonly targetStd: number
   /** Whether the target has counts or amounts, for which no model may predict a negative value. */
   readonly isPositive: boolean
+  /** Whether the models must save no values of single rows. */
+  readonly hidesRows?: boolean
 }
 
 /** How to search the options of one estimator. */
@@ -64,24 +66,24 @@ const losses = ['squaredError', 'poisson']
 const scaling = ['standard', 'range']
 
 /** A leaf of one row would store the target of that row. */
-const smallestLeaf = (classes: number): number => (classes > 0 ? 1 : 2)
+const smallestLeaf = (classes: number, hidesRows = false): number => (hidesRows && classes === 0 ? 2 : 1)
 
 const forest = (starts: readonly (readonly [features: number, leaf: number])[]): Family => ({
-  starts: ({ width, classes }) => [
+  starts: ({ width, classes, hidesRows }) => [
     {
       maxFeatures: classes > 0 ? Math.min(1, 1 / Math.sqrt(width)) : 0.4,
-      minSamplesLeaf: smallestLeaf(classes),
+      minSamplesLeaf: smallestLeaf(classes, hidesRows),
       ...(classes > 0 && { criterion: 'gini' }),
     },
     ...starts.map(([maxFeatures, leaf]) => ({
       maxFeatures,
-      minSamplesLeaf: Math.max(leaf, smallestLeaf(classes)),
+      minSamplesLeaf: Math.max(leaf, smallestLeaf(classes, hidesRows)),
       ...(classes > 0 && { criterion: 'entropy' }),
     })),
   ],
-  space: ({ width, classes, rows }) => ({
+  space: ({ width, classes, rows, hidesRows }) => ({
     maxFeatures: { low: Math.min(0.1, 1 / Math.sqrt(width)), high: width > 200 ? 0.2 : 1 },
-    minSamplesLeaf: logCount(smallestLeaf(classes), Math.min(32, rows / 50)),
+    minSamplesLeaf: logCount(smallestLeaf(classes, hidesRows), Math.min(32, rows / 50)),
     ...(classes > 0 && { criterion: ['gini', 'entropy'] }),
   }),
   options: (candidate, { rows }) => ({ ...candidate, nEstimators: rows < 5000 ? 200 : 100 }),

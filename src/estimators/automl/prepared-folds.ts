@@ -11,6 +11,7 @@ import { tableOf } from '../../data/preprocessing/table.ts'
 import { sparseFeatures, sparseOf, widthOf } from '../../data/sparse.ts'
 import type { FoldPreparation } from '../../systems/search/parts/trials.ts'
 import { modelFrom } from '../recipe.ts'
+import { usualRowRules } from '../../data/row-rules.ts'
 
 /** The rows of a trial, and the time that their preprocessing took. */
 export interface FoldRows {
@@ -47,9 +48,11 @@ export class PreparedFolds {
 
   #prepare(name: string, raw: FoldRows, input: ModelInput): Cached {
     const started = performance.now()
-    const { embedded, embeddings = [], fixed } = this.#settings
+    const { embedded, embeddings = [], fixed, hidesRows = false } = this.#settings
     const skipped = embedded && { model: 'computed', columns: [...embedded, ...embeddings] }
-    const automatic = fixed ? modelFrom<ColumnTransformer>(fixed.encoder) : automaticPreparation(raw.train, input, skipped)
+    const automatic = fixed
+      ? modelFrom<ColumnTransformer>(fixed.encoder)
+      : automaticPreparation(raw.train, input, skipped, undefined, { ...usualRowRules, hidesRows })
     const preparation = withoutEmbedder(automatic, embeddings, input)
     const known: CrossFits = [...this.#cache.values()].find((other) => other.name === name)?.known ?? new Map()
     const [train, test] = [preparation.fitSharing(raw.train, known), preparation.transform(raw.test)].map((rows) =>

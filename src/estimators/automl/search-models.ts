@@ -109,7 +109,7 @@ const fewestRows = 10
 const mpiStartSeconds = 1.5
 
 /** The decisions before a search. They depend on the machine, so a resumed search gets those of its first part. */
-export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive' | 'large'> {
+export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchRequest, 'isEager' | 'isPositive' | 'hidesRows' | 'large'> {
   /** Present if the workers preprocess the folds. A plan for rows that are no table lacks it. */
   readonly cacheBytes?: number
   /** Whether options refer to the positions of the columns, so that all folds need the same ones. */
@@ -144,7 +144,14 @@ export function planSearch(
     [own['categoricalFeatures'] ?? [], own['monotonicCst'] ?? []].some((list) => Array.isArray(list) && list.length > 0),
   )
   const table = isTable(parts.train) && { ...(fixesColumns ? { fixesColumns } : preparedSize(parts.train, embedded)), cacheBytes }
-  const plan = { positive, isEager: true, isPositive: isPositiveTarget(parts.all), ...table, ...budgetOf({ ...request, ...table }, note) }
+  const plan = {
+    positive,
+    isEager: true,
+    hidesRows: true,
+    isPositive: isPositiveTarget(parts.all),
+    ...table,
+    ...budgetOf({ ...request, ...table }, note),
+  }
   if (!isLarge) return plan
   const workers = workersOfRows(parts.train)
   const refitWorkers = workers?.isLocal === false ? workers.count : request.workers
@@ -171,7 +178,7 @@ export async function searchModels(
   const { minutes, trials, estimators: _, set, metric: __, positive: named, ensemble = true, onProgress, onEvent, ...how } = options
   const { train } = parts
   const seed = how.seed ?? 1
-  const request = { ...requestOf(parts, options), ...present({ estimators: plan.estimators }) }
+  const request = { ...requestOf(parts, options, plan.hidesRows === true), ...present({ estimators: plan.estimators }) }
   const positive = train.classes?.length === 2 ? positiveClass(train, named ?? plan.positive ?? train.classes[1]) : undefined
   const scoredClass = hasPositive(request.metric) ? present({ positive }) : {}
   const { data, folds, weights: given } = searchRows(parts, plan, plan.large !== undefined, seed)
@@ -192,7 +199,17 @@ export async function searchModels(
       system: 'automl-autofit',
       data: rows,
       systemOptions,
-      input: { ...input, ...present({ preparation, weights, isEager: plan.isEager, isPositive: plan.isPositive, large: plan.large }) },
+      input: {
+        ...input,
+        ...present({
+          preparation,
+          weights,
+          isEager: plan.isEager,
+          isPositive: plan.isPositive,
+          hidesRows: plan.hidesRows,
+          large: plan.large,
+        }),
+      },
       maxSteps: anySteps,
     },
     {
@@ -239,16 +256,21 @@ export async function searchModels(
 /** The rows for the workers. Those of a table stay raw. */
 export function searchedRows(
   data: Dataset,
-  { cacheBytes, derived, fixesColumns }: SearchPlan,
+  { cacheBytes, derived, fixesColumns, hidesRows = false }: SearchPlan,
   embedded?: Embedded,
 ): Encoding & Pick<SearchRequest, 'preparation'> {
-  if (cacheBytes === undefined) return encodeTable(data, embedded)
+  if (cacheBytes === undefined) return encodeTable(data, embedded, hidesRows)
   // Without a source, the rows are sent, so other hosts need no copy of the file.
   const rows = changeDataset(embedded ? withEmbeddings(data, embedded) : data, { source: undefined })
   // The workers do not get the path of the encoder, so a search still resumes after that folder has moved.
-  const preparation = { cacheBytes, embedded: embedded?.columns, embeddings: upTo(widthOf(rows)).slice(widthOf(data)) }
+  const preparation = {
+    cacheBytes,
+    embedded: embedded?.columns,
+    embeddings: upTo(widthOf(rows)).slice(widthOf(data)),
+    ...(hidesRows && { hidesRows }),
+  }
   if (fixesColumns) {
-    const { encoder, columns, rows: encoded } = encodeTable(data, embedded)
+    const { encoder, columns, rows: encoded } = encodeTable(data, embedded, hidesRows)
     const fixed = encoder && {
       encoder: recipeOf(withoutEmbedder(encoder, preparation.embeddings, 'codes and gaps')),
       width: widthOf(encoded),
@@ -277,7 +299,11 @@ export function withHostWorkers<Options extends SpreadOptions>(how: Options, tab
 }
 
 /** Checks the options that depend on the task. */
-export function requestOf({ train: data, all }: HeldOut, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {
+export function requestOf(
+  { train: data, all }: HeldOut,
+  options: SearchOptions,
+  hidesRows = true,
+): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {
   const { name, target, classes, rows } = data
   if (target === undefined || target.shape.length > 1)
     throw new DataError(`autofit: ${name} has no target to predict — expected one class or value per row (name the target column)`)
@@ -288,7 +314,7 @@ export function requestOf({ train: data, all }: HeldOut, options: SearchOptions)
   const metric = options.metric ?? (isBalanced && classes ? 'balancedAccuracy' : shownMetrics[task][0])
   requireMetric(metric, all)
   const set = Object.entries({ ...(metric === 'balancedAccuracy' && { classWeight: 'balanced' }), ...options.set })
-  const estimators = [...new Set(options.estimators ?? defaultEstimators(task))]
+  const estimators = [...new Set(options.estimators ?? defaultEstimators(task, hidesRows))]
   const fixed = estimators.map((id) => {
     const estimator = estimatorFor(id, task)
     if (estimator === undefined) throw unknownEstimator(id, task, all)

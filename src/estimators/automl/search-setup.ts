@@ -19,6 +19,8 @@ export interface SearchRequest extends Pick<TrialSetup, 'preparation' | 'weights
   /** Whether the first model gets all folds at once. */
   readonly isEager?: boolean | undefined
   readonly isPositive?: boolean | undefined
+  /** Whether the models must save no values of single rows. */
+  readonly hidesRows?: boolean | undefined
   readonly folds: readonly Fold[]
   readonly columns: ColumnLayout
   readonly estimators: readonly string[]
@@ -33,7 +35,7 @@ export interface SearchRequest extends Pick<TrialSetup, 'preparation' | 'weights
 }
 
 /** Everything that the decisions of a search depend on, apart from the results. */
-export interface SearchSetup extends Omit<SearchRequest, 'columns' | 'isPositive'> {
+export interface SearchSetup extends Omit<SearchRequest, 'columns' | 'isPositive' | 'hidesRows'> {
   readonly shape: TableShape
   readonly seconds: number | undefined
   readonly trials: number | undefined
@@ -45,8 +47,8 @@ export interface SearchSetup extends Omit<SearchRequest, 'columns' | 'isPositive
 }
 
 /** The ids of the estimators that are searched by default. */
-export function defaultEstimators(task: 'classes' | 'values'): string[] {
-  return Object.keys(families).filter((id) => !families[id].keepsRows && estimatorFor(id, task) !== undefined)
+export function defaultEstimators(task: 'classes' | 'values', hidesRows = true): string[] {
+  return Object.keys(families).filter((id) => !(hidesRows && families[id].keepsRows) && estimatorFor(id, task) !== undefined)
 }
 
 /** The `site` of `automl-autofit`. */
@@ -60,7 +62,7 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   const { folds = holdOut(siteRows(site), { test: 0, seed }).folds(), estimators = defaultEstimators(task), fixed = {} } = input
   const { columns = { numbers: upTo(width), codes: [], fewCodes: [], unscaled: [] }, metric = shownMetrics[task][0] } = input
   const [workers, refitWorkers] = firstWorkers(site)
-  const { positive, preparation, weights, isEager, large, isPositive = false } = input
+  const { positive, preparation, weights, isEager, large, isPositive = false, hidesRows = false } = input
   return {
     shape: {
       ...columns,
@@ -69,6 +71,7 @@ export function setupOfSite(site: SearchSite): SearchSetup {
       classes,
       targetStd: stdOf(data.targets),
       isPositive,
+      hidesRows,
     },
     ...{ folds, estimators, fixed, metric, workers, refitWorkers },
     ...{ positive, preparation, weights, isEager, large },

@@ -14,6 +14,7 @@ import { alignRows, datasetOf, layoutOf, type RowLayout, sampleRows } from './al
 import { type Background, withRareRows } from './rare-rows.ts'
 import { checkedRows, rowsAtHand } from '../trust/sample.ts'
 import { blurred, recombined } from './made-up-rows.ts'
+import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
 
 /** The name of the file in a run folder. */
 export const backgroundFile = 'background.json'
@@ -44,7 +45,8 @@ interface BackgroundJSON extends RowLayout {
 export function saveBackground(dir: string, data: Dataset, unused: ReadonlySet<string> = new Set()): void {
   const width = widthOf(data)
   if (width > mostColumns) return
-  const [pool] = alignRows('background', [sampleRows(rowsAtHand(data), checkedRows(width))])
+  const some = sampleRows(rowsAtHand(data), checkedRows(width))
+  const pool = setFoldRule(alignRows('background', [some])[0], foldRuleOf(some))
   const found = withRareRows(recombined(pool, Math.min(backgroundSize, pool.rows)), data)
   writeBackground(dir, found, changeDataset(pool, { columnNumbers: data.columnNumbers }), unused)
 }

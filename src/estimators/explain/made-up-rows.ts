@@ -2,17 +2,22 @@
 import { rng } from '../../base/rng.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { type Blurrer, blurrerOf } from '../../data/preprocessing/private-values.ts'
+import { type Blurrer, blurrerOf, fewestShown } from '../../data/preprocessing/private-values.ts'
 import { type ColumnInfo, type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { datasetOf, layoutOf } from './aligned-rows.ts'
 import type { Background } from './rare-rows.ts'
 import { countBelow } from '../../base/count-below.ts'
 import { dot, sumOf } from '../../base/sums.ts'
+import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import { ownedTable, personalWords } from '../../data/preprocessing/persons.ts'
+import { wordsIn } from '../../data/preprocessing/terms.ts'
 
-/** It replaces the texts and categories that few rows have. */
+/** It replaces the categories that few rows have. */
 const otherWord = '(other)'
 /** The correlations are taken from this many rows. */
 const mostMixed = 400
+/** The words of free text are taken from this many rows. */
+const mostTexts = 1000
 
 /**
  * Returns rows in which each column has evenly spaced quantiles of `pool`. A Gaussian copula orders them, so the columns keep their
@@ -52,7 +57,7 @@ export interface ListedRows {
  * @param unused - The names of the columns whose values are left out
  */
 export function blurred({ sample, rare }: Background, pool: Dataset, unused: ReadonlySet<string>): ListedRows {
-  const [table, known] = [tableOf(sample), tableOf(pool)]
+  const [table, known] = [tableOf(sample), ownedTable(pool)]
   const coders = table.columns.map(({ name }, at) => new ColumnCoder(known, at, unused.has(name)))
   const byColumn = coders.map((coder) => coder.valuesOf(table))
   const rows = upTo(table.rows).map((row) => byColumn.map((values) => values[row]))
@@ -71,10 +76,13 @@ class ColumnCoder {
   readonly codes = new Map<string, number>()
   readonly #at: number
   readonly #blurrer: Blurrer | undefined
+  /** Present for free text. */
+  readonly #madeUp: ((like: string) => string) | undefined
 
   constructor(pool: Table, at: number, isUnused: boolean) {
     this.#at = at
     this.#blurrer = isUnused ? undefined : blurrerOf(pool, at)
+    this.#madeUp = !isUnused && pool.columns[at].words && columnKinds(pool)[at].kind === 'text' ? textMaker(pool, at) : undefined
   }
 
   valuesOf({ columns, rows, read }: Table): number[] {
@@ -82,7 +90,24 @@ class ColumnCoder {
     return Array.from(read(this.#at, 0, rows), (value) => {
       if (!this.#blurrer || Number.isNaN(value)) return Number.NaN
       if (!words) return this.#blurrer.number(value)
-      return this.codes.getOrInsert(this.#blurrer.shows(words[value]) ? words[value] : otherWord, this.codes.size)
+      const text = this.#madeUp?.(words[value]) ?? (this.#blurrer.shows(words[value]) ? words[value] : otherWord)
+      return this.codes.getOrInsert(text, this.codes.size)
     })
   }
+}
+
+/** Returns a function that makes up a text as long as a given one. It draws words that several texts and persons have, by their frequency. */
+function textMaker(pool: Table, at: number): (like: string) => string {
+  const codes = new Set(pool.read(at, 0, Math.min(pool.rows, mostTexts)))
+  const texts = Array.from(codes, (code) => [...new Set(wordsIn(pool.columns[at].words![code] ?? ''))])
+  const personal = personalWords(pool, at, wordsIn)
+  const byWord = Map.groupBy(texts.flat(), (word) => word)
+  const words = [...byWord].flatMap(([word, uses]) => (uses.length >= fewestShown && !personal.has(word) ? uses : []))
+  const random = rng(1)
+  return (like) =>
+    words.length === 0
+      ? otherWord
+      : wordsIn(like)
+          .map(() => words[random.integer(words.length)])
+          .join(' ') || otherWord
 }

@@ -5,7 +5,7 @@ import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { Pipeline } from '../pipeline.ts'
-import { personColumns } from '../../data/preprocessing/private-values.ts'
+import { personColumns } from '../../data/preprocessing/persons.ts'
 
 /** How a fit has used one column of the user's table. */
 export interface ColumnUse {

@@ -10,8 +10,9 @@ import type { Verdict } from './verdict.ts'
 import { mean } from '../../base/statistics.ts'
 import { datePart } from '../../data/dates/date-parts.ts'
 import { upTo } from '../../base/up-to.ts'
-import { type Blurrer, blurrerOf, sharedFrom } from '../../data/preprocessing/private-values.ts'
+import { type Blurrer, blurrerOf } from '../../data/preprocessing/private-values.ts'
 import { wordsIn } from '../../data/preprocessing/terms.ts'
+import { ownedTable, personalWords } from '../../data/preprocessing/persons.ts'
 
 /** One of the columns on which the predictions depend most. */
 export interface Driver {
@@ -65,7 +66,7 @@ async function effectOf(model: Explainable, rows: Dataset, column: string, maxSa
   // A curve over a few dates would mistake the effect of their hours or weekdays for a trend.
   if (columns[at].date) return await calendarCurve(model, evenSample(rows, 1000), at)
   const curve = strongestCurve(await partialDependence(model, rows, { columns: [column], gridResolution: 8, maxSamples }), column)
-  return curve && blurredCurve(curve, blurrerOf(tableOf(evenSample(rows, 1000)), at))
+  return curve && blurredCurve(curve, blurrerOf(ownedTable(evenSample(rows, 1000)), at))
 }
 
 /** The report is saved, so it must not name the value of a single row. */
@@ -125,8 +126,8 @@ async function tellingWords(model: Explainable, rows: Dataset, at: number): Prom
   for (const [row, code] of table.read(at, 0, rows.rows).entries())
     for (const word of new Set(wordsIn(table.columns[at].words?.[code] ?? '')))
       (rowsWith.get(word) ?? rowsWith.set(word, []).get(word)!).push(row)
-  const least = Math.max(fewestRows, sharedFrom(table, at, wordsIn))
-  const common = [...rowsWith].filter(([, { length }]) => length >= least && length < rows.rows)
+  const personal = personalWords(ownedTable(rows), at, wordsIn)
+  const common = [...rowsWith].filter(([word, { length }]) => !personal.has(word) && length >= fewestRows && length < rows.rows)
   const effects = (width === 2 ? [1] : upTo(width)).flatMap((output) => {
     const values = upTo(rows.rows).map((row) => predictions[row * width + output])
     const middle = mean(values)

@@ -14,7 +14,8 @@ import { isDated } from '../../data/preprocessing/cell-formats.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
 import { profileFormat } from '../../stored/fit-results.ts'
 import { upgradedIfOwn } from '../../stored/format.ts'
-import { type Blurrer, blurrerOf, coarse, coarseRange, fewestShown, identifiesPersons } from '../../data/preprocessing/private-values.ts'
+import { type Blurrer, blurrerOf, coarse, coarseRange } from '../../data/preprocessing/private-values.ts'
+import { personKindOf } from '../../data/preprocessing/persons.ts'
 import { sumOf } from '../../base/sums.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories, and none of a single row or person. */
@@ -159,14 +160,17 @@ export function readProfile(modelPath: string): Profile | undefined {
 export function cleanProfile(dir: string, unused: ReadonlySet<string>): boolean {
   const { isExact, ...profile } = readProfile(join(dir, 'model.onnx')) ?? ({} as Profile)
   if (!isExact) return false
-  const used = profile.columns.filter((column) => !unused.has(column.name) && !identifiesPersons(column, () => column.words?.keys() ?? []))
+  const used = profile.columns.filter((column) => !unused.has(column.name) && !personKindOf(column, () => column.words?.keys() ?? []))
   saveProfile(dir, { ...profile, columns: used.map((column) => (column.words ? withoutRareWords(column, profile.rows) : rounded(column))) })
   return true
 }
 
+/** A profile does not say whose rows it has counted, so a category with fewer rows may be that of one person. */
+const mostRowsOfPerson = 20
+
 /** The words are sorted by their shares, and the rare ones move into the last bin. */
 function withoutRareWords({ words, shares, ...column }: ColumnProfile, rows: number): ColumnProfile {
-  const kept = words!.filter((_, at) => Math.round(shares[at + 1] * rows) >= fewestShown)
+  const kept = words!.filter((_, at) => Math.round(shares[at + 1] * rows) >= Math.min(mostRowsOfPerson, rows / 20))
   return { ...column, words: kept, shares: [...shares.slice(0, kept.length + 1), sumOf(shares.slice(kept.length + 1))] }
 }
 

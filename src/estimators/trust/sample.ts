@@ -9,6 +9,8 @@ import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import type { Split } from '../../data/splits/over-splits.ts'
 import { lazyWeightsOf } from '../../data/rows/lazy-weights.ts'
 import { RememberedPass } from '../../data/splits/remembered-pass.ts'
+import { ownedTable } from '../../data/preprocessing/persons.ts'
+import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
 
 const sampleStream = 42
 
@@ -36,8 +38,23 @@ export const evenValues = (values: ArrayLike<number>, most: number): Float64Arra
 /** Copies the rows of {@link evenRows} into memory, in their order. */
 export function evenSample(data: Dataset, most: number): Dataset {
   const rows = evenRows(data.rows, most)
-  return withRows(data, { features: takeOf(data.features, rows), target: data.target && takeOf(data.target, rows) })
+  return withGroupsOf(
+    data,
+    rows,
+    withRows(data, { features: takeOf(data.features, rows), target: data.target && takeOf(data.target, rows) }),
+  )
 }
+
+/** The groups of a split show which values belong to one person. */
+const withGroupsOf = (data: Dataset, rows: Int32Array, sample: Dataset): Dataset =>
+  setFoldRule(
+    sample,
+    foldRuleOf(
+      data,
+      () => rows,
+      (tensor) => takeOf(tensor, rows),
+    ),
+  )
 
 const withRows = (data: Dataset, { features, target }: Readonly<{ features: Dataset['features']; target: Dataset['target'] }>): Dataset =>
   changeDataset(data, { features, target, source: undefined, test: undefined })
@@ -70,7 +87,15 @@ function sharedSample<T extends Tensor>(tensor: T, count: number): T {
 export function rowsAtHand(data: Dataset): Dataset {
   if (!lazyOf(data.features)) return data
   const count = Math.min(data.rows, checkedRows(widthOf(data)), Math.max(received.rows, Math.floor(received.share * data.rows)))
-  return withRows(data, { features: sharedSample(data.features, count), target: data.target && sharedSample(data.target, count) })
+  const sample = withRows(data, { features: sharedSample(data.features, count), target: data.target && sharedSample(data.target, count) })
+  return setFoldRule(
+    sample,
+    foldRuleOf(
+      data,
+      () => evenRows(data.rows, count),
+      (tensor) => sharedSample(tensor, count),
+    ),
+  )
 }
 
 /** Whether the columns of a dataset can be checked. Images, token ids, sparse rows and very wide tables cannot. */
@@ -94,5 +119,5 @@ export function sampleColumns(data: Dataset): {
     const names = number === undefined ? { label: column.name, key: column.name } : { label: `column ${number}`, key: String(number) }
     return [{ ...column, ...names, at, values: table.read(at, 0, some.rows) }]
   })
-  return { columns, table, ...(some.target?.shape.length === 1 && { target: some.target.values }) }
+  return { columns, table: ownedTable(some), ...(some.target?.shape.length === 1 && { target: some.target.values }) }
 }

@@ -53,7 +53,7 @@ async function settleColumns({ parts, refits, folder, listener, clock }: Workflo
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
   const embedded = chosen && { ...chosen, isBasic }
   const serials = noteSerialNumbers(refits ? parts.all : parts.train, (text) => listener.onNote(text))
-  listener.onColumns?.(parts.all, [...serials, ...(embedded?.columns ?? [])])
+  listener.onColumns?.(parts.all, [...serials, ...(embedded?.columns ?? [])], folder?.rowRules)
   const encoder = embedded && Encoder.of(embedded.model, { isBasic })
   if (encoder) {
     clock.enter('embed')

@@ -55,7 +55,7 @@ export interface WorkflowListener {
   /** The clock of a command that has begun before the workflow. */
   readonly clock?: StageClock
   /** The kinds of the columns of these rows are settled. @param kept - The positions of ids that are used anyway */
-  onColumns?(rows: Dataset, kept?: readonly number[]): void
+  onColumns?(rows: Dataset, kept?: readonly number[], rules?: RowRules): void
   onStage?(stage: Stage): void | Promise<void>
   /** The progress of a stage that runs on this machine. */
   onWork?(progress: { readonly done: number; readonly total: number }): void

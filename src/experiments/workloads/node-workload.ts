@@ -26,6 +26,8 @@ import { hiddenUnitsOf, ownDefaults } from './own-defaults.ts'
 import { ownWorkload } from './own-workload.ts'
 import { requireTarget, withTestShare } from './table-workload.ts'
 import type { OwnWorkload, WorkloadOptions } from './workload.ts'
+import type { RowRules } from '../../data/row-rules.ts'
+import { rowRulesOf } from '../../run/launch/same-rows.ts'
 
 const defaults = ownDefaults.nodes
 /** A row has the number of its node as float32. */
@@ -40,7 +42,7 @@ export function nodeWorkload(
   table: Dataset,
   edges: Dataset,
   id: string,
-  { seed = 1, system, model: layers }: WorkloadOptions & { readonly model: unknown },
+  { seed = 1, system, resume, model: layers }: WorkloadOptions & { readonly model: unknown },
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
   const hidden = typeof layers === 'string' ? hiddenUnitsOf(layers) : undefined
   if (!hidden) throw new ConfigError(`run: the model does not apply to a graph — expected hidden layer sizes, such as ${defaults.model}`)
@@ -55,7 +57,7 @@ export function nodeWorkload(
   const [labels, testLabels] = labelsOf(sets, nodesOfSets, names.length + 1)
   // The last node has no edges, and stands for all unknown ones.
   const graph = new Graph(names.length + 1, edges.features.values as Int32Array)
-  const own = ownColumns(sets, nodesOfSets, featureNames.indexOf(column), graph.numNodes)
+  const own = ownColumns(sets, nodesOfSets, featureNames.indexOf(column), graph.numNodes, rowRulesOf(resume))
   const features = nodeFeatures(graph, labels!, classes.length, own, seed)
 
   function rowsOf(of: Int32Array, test?: Dataset): Dataset | undefined {
@@ -138,13 +140,19 @@ function labelsOf(sets: readonly Dataset[], nodesOfSets: readonly number[][], nu
 }
 
 /** The other columns of the table, after the automatic preprocessing. A node without a row has zeros. */
-function ownColumns(sets: readonly Dataset[], nodesOfSets: readonly number[][], place: number, numNodes: number): NodeValues {
+function ownColumns(
+  sets: readonly Dataset[],
+  nodesOfSets: readonly number[][],
+  place: number,
+  numNodes: number,
+  rules: RowRules,
+): NodeValues {
   // An encoding of the target would carry the label of a node to its neighbours and back.
   const tables =
     widthOf(sets[0]!) > 1
       ? sets.map((set) => changeDataset(withoutColumn(set, place), { target: undefined, classes: undefined, test: undefined }))
       : []
-  const preparation = tables[0] && automaticPreparation(tables[0]).fit(tables[0])
+  const preparation = tables[0] && automaticPreparation(tables[0], 'scaled', undefined, null, rules).fit(tables[0])
   const prepared = tables.map((rows) => preparation!.transform(rows))
   const width = prepared[0] ? widthOf(prepared[0]) : 0
   const bytes = 4 * numNodes * numNodeFeatures(sets[0]!.classes!.length, width)

@@ -43,8 +43,8 @@ import { readingNames, streamChecks, type StreamRun, type StreamSpec, taskNames 
 import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 import { checkHostsOf } from '../launch/check-hosts-of.ts'
 import { resumedOptions } from '../resumed-options.ts'
-import { maskFor, withMask } from '../../base/files/private-files.ts'
-import { isAddress } from '../../base/text/address.ts'
+import { withMask } from '../../base/files/private-files.ts'
+import { maskOfInput } from '../../data/files/as-private-as.ts'
 
 /**
  * Predicts each row of a source and then learns from it, in constant memory. It resolves when the source ends or `signal` is aborted.
@@ -89,7 +89,7 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
   if (spec.source === undefined)
     throw new ConfigError(`stream: the source is missing — expected a file, a URL or rows${saved ? ' (a run remembers only files)' : ''}`)
   checkOutput(spec)
-  using _private = withMask(typeof spec.source === 'string' && !isAddress(spec.source) ? maskFor(spec.source) : 0)
+  using _private = withMask(typeof spec.source === 'string' ? maskOfInput(spec.source) : 0)
   for (const [option, needed] of [
     ['format', 'output'],
     ['exact', 'output'],

@@ -62,7 +62,7 @@ export const addExplain: AddCommand = (program, context) => {
     .addOption(pathOption('input', '--system <file>', 'with --by: the system file that the run has used'))
     .addOption(pathOption('input', '--model <file>', 'with --by: the model file that the run has used'))
     .option('--class <name>', 'the class to explain (default: the second of two classes, or else the predicted class)')
-    .addOption(pathOption('table', '--background <file>', 'rows to compare with (default: the sample of training rows in the run folder)'))
+    .addOption(pathOption('table', '--background <file>', 'rows to compare with (default: made-up rows in the run folder)'))
     .option(
       '--method <name>',
       'treeshap, linear, ig or shapley (default: the first that suits the model)',

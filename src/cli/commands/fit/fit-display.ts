@@ -15,6 +15,7 @@ import { noteChange, RunDisplay } from '../run/run-display.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 import type { StageClock } from '../../../base/stage-clock.ts'
 import { choosesOnHosts } from '../../../fabric/host-choice.ts'
+import type { RowRules } from '../../../data/row-rules.ts'
 
 interface DisplayFacts {
   readonly clock: StageClock
@@ -51,8 +52,8 @@ export class FitDisplay implements WorkflowListener, Disposable {
     return this.#facts.clock
   }
 
-  onColumns(rows: Dataset, kept?: readonly number[]): void {
-    for (const text of isTable(rows) ? droppedIds(rows, kept) : []) this.onNote(text)
+  onColumns(rows: Dataset, kept?: readonly number[], rules?: RowRules): void {
+    for (const text of isTable(rows) ? droppedIds(rows, kept, rules) : []) this.onNote(text)
   }
 
   async onStage(stage: Stage): Promise<void> {

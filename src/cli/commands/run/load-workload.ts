@@ -71,7 +71,7 @@ export async function loadOwn(settings: RunSettings, system: AnySystem | undefin
     return check(workload, data, factor)
   })
   const { workload, data } = await workloadOf(read)
-  await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
+  await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data, settings.rowRules)
   const { extremeValueWarnings } = await import('../../../estimators/trust/extreme-values.ts')
   const { fileNameWarnings } = await import('../../../estimators/trust/file-names.ts')
   for (const warning of [...fileNameWarnings(read), ...extremeValueWarnings(read)]) output.note(warningText(warning))

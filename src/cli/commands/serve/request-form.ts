@@ -2,7 +2,8 @@
 import { askedColumns } from '../../../data/preprocessing/column-block.ts'
 import type { ColumnInfo } from '../../../data/preprocessing/table.ts'
 import type { Inputs } from '../../../nn/inference/answerer.ts'
-import { identifiesPersons } from '../../../data/preprocessing/private-values.ts'
+import { personKindOf } from '../../../data/preprocessing/persons.ts'
+import { isHiddenMark } from '../../../data/preprocessing/private-values.ts'
 
 export interface RequestForm {
   /** Each input is a column, or all numbers of a row. */
@@ -54,5 +55,5 @@ function exampleCell(column: ColumnInfo): string | number {
   const { words, date } = column
   if (date) return date === 'time' ? '12:00' : '2026-01-31'
   if (!words) return 0
-  return identifiesPersons(column, () => words.keys()) ? 'a name' : (words.find((word) => !/^\(.*hidden.*\)$/.test(word)) ?? '')
+  return personKindOf(column, () => words.keys()) ? 'a name' : (words.find((word) => !isHiddenMark(word)) ?? '')
 }

@@ -9,6 +9,7 @@ import { remembered } from '../remembered.ts'
 import { type ColumnInfo, missingTexts } from '../table.ts'
 import { beyondAscii, matchesOf, spacedLetter } from '../terms.ts'
 import { sortByKey } from '../../rows/order.ts'
+import type { Personal } from '../rule.ts'
 
 /** The pattern of a token, and the most tokens in an n-gram. A character includes its combining marks. */
 export const analyzers = {
@@ -48,8 +49,8 @@ function tokenizer(analyzer: Analyzer, ids: Map<string, number>, mostTokens: num
   return { tokensIn, idOf }
 }
 
-/** Numbers the tokens that occur in at least `least` texts. They are sorted, because the order of appearance would spell the first texts. */
-export function commonTokens(texts: readonly string[], analyzer: Analyzer, least: number, mostTokens: number): Map<string, number> {
+/** Numbers the tokens that several texts and persons have. They are sorted, because the order of appearance would spell the first texts. */
+export function commonTokens(texts: readonly string[], analyzer: Analyzer, mostTokens: number, personal?: Personal): Map<string, number> {
   const all = new Map<string, number>()
   const mostSeen = 4 * mostTokens
   const { tokensIn, idOf } = tokenizer(analyzer, all, mostSeen)
@@ -64,7 +65,9 @@ export function commonTokens(texts: readonly string[], analyzer: Analyzer, least
       seenUntil[id] = next
     }
   }
-  const common = [...all].filter(([, id]) => counts[id] >= least).slice(0, mostTokens)
+  const hidden =
+    analyzer === 'word' ? personal?.words((text) => matchesOf(analyzers.word.pattern, text.normalize().toLowerCase())) : undefined
+  const common = [...all].filter(([token, id]) => counts[id] > 1 && !hidden?.has(token)).slice(0, mostTokens)
   const sorted = common.map(([token]) => token).sort()
   return new Map(sorted.map((token, at) => [token, tokenIds.first + at]))
 }

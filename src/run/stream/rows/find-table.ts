@@ -16,7 +16,7 @@ import { upTo } from '../../../base/up-to.ts'
 import { chooseDerived } from './derived-features.ts'
 import type { Sample } from './first-rows.ts'
 import type { StreamColumn, StreamTable } from './stream-table.ts'
-import { identifiesPersons } from '../../../data/preprocessing/private-values.ts'
+import { personKindOf } from '../../../data/preprocessing/persons.ts'
 
 /** Integer targets are classes if they have at most this many values. Among few rows, they must also be at most this large. */
 const mostGuessedClasses = 20
@@ -74,7 +74,7 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   }
   const isPerson = ({ field, name, words, date }: StreamColumn): boolean => {
     const texts = [...new Set(presentIn(field))]
-    return identifiesPersons({ name, ...(date && { date }), ...(words && { words: texts }) }, () =>
+    return !!personKindOf({ name, ...(date && { date }), ...(words && { words: texts }) }, () =>
       texts.map((text, code) => (words ? code : numberOf(text, point))),
     )
   }
@@ -90,12 +90,13 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   }
   if (!derivesFor && options.text?.length) notes.push('text columns are read as categories, because this system does not learn from words')
   const ids = new Set(columns.length > 1 ? columns.filter((column) => !declared.has(column.field) && isId(column) && !isText(column)) : [])
-  const persons = columns.filter((column) => !declared.has(column.field) && !ids.has(column) && isPerson(column))
+  const persons = columns.filter((column) => !declared.has(column.field) && !ids.has(column) && !isText(column) && isPerson(column))
   const others = columns.filter((column) => !ids.has(column) && !persons.includes(column))
   const used = others.length > 0 ? others : columns
   if (others.length > 0) {
     for (const { field } of ids) notes.push(`${nameOfColumn(names, field)} is different in every row, like an id: it is left out`)
-    for (const { field } of persons) notes.push(`${nameOfColumn(names, field)} identifies persons: it is left out (categorical keeps it)`)
+    for (const { field } of persons)
+      notes.push(`${nameOfColumn(names, field)} identifies persons: it is left out (to use it, list it in categorical)`)
   }
   for (const { field } of used.filter((column) => !column.words && presentIn(column.field).length === 0))
     notes.push(`${nameOfColumn(names, field)} is empty in the first rows, so it is read as numbers; categorical lists the text columns`)

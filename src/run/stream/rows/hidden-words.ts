@@ -4,6 +4,7 @@
  */
 import { hashOf } from '../../../engine/roles/shuffle.ts'
 import type { StreamTable } from './stream-table.ts'
+import { hiddenMark, isHiddenMark } from '../../../data/preprocessing/private-values.ts'
 
 const markPattern = /^\(hidden (\d+) (\d+)\)$/
 
@@ -36,12 +37,12 @@ export class HiddenWords {
     }
     if (known || this.#words.length >= most) return known?.code
     this.#hidden.set(hash, { code: this.#words.length, owner })
-    return this.#words.push(`(hidden ${hash} ${owner})`) - 1
+    return this.#words.push(hiddenMark(`${hash} ${owner}`)) - 1
   }
 }
 
 /** The table for a model, which needs no hashes. */
 export function withoutHashes(table: StreamTable): StreamTable {
-  const plain = (word: string, code: number): string => (markPattern.test(word) ? `(hidden ${code})` : word)
+  const plain = (word: string, code: number): string => (isHiddenMark(word) ? hiddenMark(code) : word)
   return { ...table, features: table.features.map((column) => (column.words ? { ...column, words: column.words.map(plain) } : column)) }
 }

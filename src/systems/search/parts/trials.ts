@@ -17,6 +17,8 @@ export interface FoldPreparation {
   readonly embedded?: readonly number[] | undefined
   /** The positions of the columns that contain the embeddings. */
   readonly embeddings?: readonly number[]
+  /** Whether the preprocessing leaves out the values of single rows and persons (default: false). */
+  readonly hidesRows?: boolean
   /** Replaces the automatic preprocessing if the columns must keep their positions. Its output is padded to `width` columns. */
   readonly fixed?: { readonly encoder: Recipe; readonly width: number }
 }
