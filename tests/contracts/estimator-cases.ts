@@ -273,7 +273,12 @@ export const entries: Readonly<Record<string, Entry>> = {
   SimpleImputer: entry('gaps', { strategy: 'mostFrequent', fillValue: given({ strategy: 'constant' }, 9) }),
   StandardScaler: entry('nothing', { withMean: false, withStd: false }),
   StringEncoder: entry('names', { ...crossFitted, analyzer: 'word', nComponents: 1, maxScores: 1, hideRare: true }),
-  TargetEncoder: entry('names', { ...crossFitted, smooth: 9, poolRare: true, hideRare: given({ smooth: 0 }, true) }),
+  TargetEncoder: entry('names', {
+    ...crossFitted,
+    smooth: 9,
+    poolRare: true,
+    hideRare: same(true, 'the only rare name has the mean of all rows in any case'),
+  }),
   TfidfVectorizer: entry('texts', { ...terms, sublinearTf: true, norm: 'l1', useIdf: false, smoothIdf: false }),
   TruncatedSVD: entry('wide', { nComponents: 1, algorithm: 'arpack', nIter: 1, nOversamples: 1, seed: 2 }),
 }
