@@ -63,6 +63,17 @@ describe.skipIf(skipsWithout('test hosts and tcpdump', hasSshHosts && existsSync
       expect((await packetsOfWords(start, options)).includes('plantedword')).toBe(false)
     })
 
+    it.each([
+      ['short sums', 'run --system bsp --model mlp:8'],
+      ['short and long blocks', 'run --system fsdp --model mlp:400,400'],
+    ])('carries %s of three workers as a trusted network does', async (_, line) => {
+      const lossOf = async (flags: string) => {
+        const command = `tutti ${line} --data rows.csv --steps 5 --fabric mpi --workers 3 --hosts a,b,c --out sums --force --json ${flags}`
+        return JSON.parse(await run(command)).finalLoss
+      }
+      expect(await lossOf('')).toBeCloseTo(await lossOf('--trusted-network'), 5)
+    })
+
     it('shows no income of a fit', async () => {
       const fit = 'tutti fit rows.csv --estimator logistic-regression --no-refit --fabric mpi --hosts b:2 --workers 2 --out fit'
       const packets = await captured(hosts, 'b', 'ip', () => run(fit))

@@ -40,11 +40,21 @@ export function unseal(key: Uint8Array, address: string, packet: Uint8Array, int
   }
 }
 
+/** Shorter buffers may be parts of Node's pool, and cost the garbage collector little. */
+const leastFreedBytes = 2 ** 14
+
+/** Frees a buffer at once. Waiting for the garbage collector would take three times as long as the cipher. */
+export function free({ buffer, byteLength }: Uint8Array): void {
+  if (byteLength >= leastFreedBytes && buffer.byteLength === byteLength) (buffer as ArrayBuffer).transfer(0)
+}
+
 /** Small pieces stay in the processor's cache, and a large message needs no third copy. */
 function convert(cipher: { update(piece: Uint8Array): Uint8Array }, from: Uint8Array, into: Uint8Array): void {
   let at = 0
   for (const piece of piecesOf(from, pieceBytes)) {
-    into.set(cipher.update(piece), at)
+    const converted = cipher.update(piece)
+    into.set(converted, at)
+    free(converted)
     at += piece.length
   }
 }
