@@ -32,7 +32,7 @@ export const results = {
   busy: read('busy', 'epyc-avx2'),
   classical: read('classical', 'epyc-avx2'),
   data: read('data', 'skylake'),
-  encryption: read('allreduce', 'encryption-epyc-avx2'),
+  encryption: read('allreduce', 'encryption-epyc-avx512'),
   faults: read('faults', 'skylake'),
   forecast: read('forecast', 'epyc-avx2'),
   forecastM3: read('forecast', 'm3-epyc-avx2'),
