@@ -15,7 +15,7 @@ import { wordsIn } from '../../data/preprocessing/terms.ts'
 /** It replaces the categories that few rows have. */
 const otherWord = '(other)'
 /** The correlations are taken from this many rows. */
-const mostMixed = 400
+const mostMixed = 200
 /** The words of free text are taken from this many rows. */
 const mostTexts = 1000
 
@@ -32,10 +32,7 @@ export function recombined(pool: Dataset, count: number): Dataset {
   for (let at = 0; at < width; at++) {
     const column = table.read(at, 0, table.rows)
     const sorted = column.toSorted()
-    const some = Float64Array.from({ length: mixed }, (_, row) => column[Math.floor((row * table.rows) / mixed)])
-    const ranks = some.map((value) => (Number.isNaN(value) ? 1 : countBelow(sorted, value) / table.rows))
-    const mean = sumOf(ranks) / mixed
-    const centred = ranks.map((rank) => rank - mean)
+    const centred = centredRanks(column, sorted, mixed)
     const scores = mixtures.map((weights) => dot(weights, centred))
     for (const [rank, row] of upTo(count)
       .sort((a, b) => scores[a] - scores[b])
@@ -43,6 +40,17 @@ export function recombined(pool: Dataset, count: number): Dataset {
       values[row * width + at] = sorted[Math.floor(((rank + 0.5) * table.rows) / count)]
   }
   return datasetOf(layoutOf(pool), values)
+}
+
+/** The ranks of `count` evenly spaced rows, as fractions with the mean 0. Missing values are the largest. */
+function centredRanks(column: Float64Array, sorted: Float64Array, count: number): Float64Array {
+  const ranks = new Float64Array(count)
+  for (let at = 0; at < count; at++) {
+    const value = column[Math.floor((at * column.length) / count)]
+    ranks[at] = Number.isNaN(value) ? 1 : countBelow(sorted, value) / column.length
+  }
+  const mean = sumOf(ranks) / count
+  return ranks.map((rank) => rank - mean)
 }
 
 /** The rows of a background as lists. NaN is a missing value. */
