@@ -1,6 +1,6 @@
 /** What tutti saves has no rows, names or secrets. Each kind of run gets planted values, and all its files are searched for them. */
 import { once } from 'node:events'
-import { chmodSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, globSync, mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { resolve } from 'node:path'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -22,7 +22,7 @@ import { workingFolder } from '../working-folder.ts'
 import { filesIn, leaksIn, plant, plantedIn } from './planted.ts'
 
 const pretrained = resolve('tests/golden/pretrained')
-const home = workingFolder('private-rows')
+workingFolder('private-rows')
 beforeAll(plant)
 
 async function succeeds(line: string) {
@@ -96,8 +96,11 @@ describe('the folder of a run', () => {
     const usual = process.umask(0o022)
     await autofit(await data.readFile('visits.csv', { target: 'ill' }), { estimator: 'gaussian-nb', out: 'script' })
     expect(openFiles('script')).toEqual([])
-    for (const path of [home, 'hits.csv']) chmodSync(path, 0o755)
-    await succeeds('fit hits.csv --target price --estimator ridge --out open')
+    // The temporary folder of the tests is private itself.
+    using open = mkdtempDisposableSync('/tmp/tutti-open-')
+    chmodSync(open.path, 0o755)
+    writeFileSync(`${open.path}/hits.csv`, readFileSync('hits.csv'))
+    await succeeds(`fit ${open.path}/hits.csv --target price --estimator ridge --out open`)
     expect(statSync('open/model.safetensors').mode & 0o777).toBe(0o644)
     expect(process.umask(usual)).toBe(0o022)
   })
