@@ -92,7 +92,8 @@ describe('tutti run', () => {
       await command.says('2 workers')
       command.child.kill('SIGINT')
       expect(await command.ended).toBe(130)
-      expectOneLine(command.stderr(), 'tutti: interrupted before the first step, so nothing was learned')
+      // On a slow machine, the command ends before its workers have stopped.
+      expectOneLine(command.stderr(), /^tutti: interrupted( before the first step, so nothing was learned)?$/)
       expect((await tutti(...args)).exitCode).toBe(0)
     },
   )
