@@ -138,7 +138,9 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
 
   it('get boxes, which are the same from a command, a script and the server', async () => {
     await result('run --data @photos/annotations.json --steps 200 --workers 2 --out @of-boxes')
-    const { meanAp50, meanAp, report } = await result('evaluate @of-boxes @photos/annotations.json --workers 2 --out @box-scores')
+    const { meanAp50, meanAp, report } = await result(
+      'evaluate @of-boxes @photos/annotations.json --workers 2 --save-rows --out @box-scores',
+    )
     expect(meanAp50).toBeGreaterThan(0.95)
     expect(meanAp).toBeGreaterThan(0.65)
     expect(readFileSync(report, 'utf8')).toContain('<img alt="Predicted"')

@@ -74,7 +74,8 @@ describe('autofit', () => {
   it('tries every default estimator, and its files predict like the model', long, async () => {
     const best = await autofit(ofClasses(300), { trials: 9, workers: 2 })
     expect(best.skipped).toEqual([])
-    expect(new Set(best.leaderboard.map(({ name }) => name)).size).toBeGreaterThanOrEqual(8)
+    expect(new Set(best.leaderboard.map(({ name }) => name)).size).toBeGreaterThanOrEqual(6)
+    expect(best.leaderboard.map(({ name }) => name).join()).not.toMatch(/svm|neighbors/)
     expect(best.testScores!['accuracy']).toBeGreaterThan(0.85)
     const dir = folder()
     for (const name of ['model.safetensors', 'model.onnx']) best.model.save(join(dir, name))
@@ -202,7 +203,7 @@ describe('autofit', () => {
   it('scores one model even if the time is over at once', long, async () => {
     const best = await autofit(ofClasses(), { minutes: 1e-6, workers: 1 })
     expect(best.leaderboard.map(({ name }) => name)).toContain('hist-gradient-boosting')
-    expect(best.skipped).toContainEqual({ name: 'k-neighbors', reason: 'the search ended before its turn' })
+    expect(best.skipped).toContainEqual({ name: 'random-forest', reason: 'the search ended before its turn' })
   })
 
   it('ranks by another metric, and sets an option wherever it exists', long, async () => {
@@ -242,13 +243,13 @@ describe('autofit', () => {
   it('does not learn from the group, and warns if nothing predicts the target', long, async () => {
     const random = rng(3)
     const labels = Array.from({ length: 60 }, () => (random.uniform() < 0.5 ? 'a' : 'b'))
-    const rows = Array.from({ length: 300 }, (_, at) => ({ customer: at % 60, noise: random.uniform(), label: labels[at % 60]! }))
+    const rows = Array.from({ length: 300 }, (_, at) => ({ branch: at % 60, noise: random.uniform(), label: labels[at % 60]! }))
     const [table, options] = [
       data.fromRecords(rows, { target: 'label' }),
       { estimators: ['hist-gradient-boosting'], trials: 1, workers: 1 },
     ]
     expect((await autofit(table, options)).testScores!['accuracy']).toBeGreaterThan(0.7)
-    expect((await autofit(table, { ...options, split: 'by:customer' })).warnings.map(({ code }) => code)).toContain('no-signal')
+    expect((await autofit(table, { ...options, split: 'by:branch' })).warnings.map(({ code }) => code)).toContain('no-signal')
   })
 
   it.each([

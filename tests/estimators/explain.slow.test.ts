@@ -307,7 +307,7 @@ it('partial dependence is the mean prediction with one column replaced', async (
   expect((await partialDependence(model, people, { columns: [0] })).map((curve) => curve.class)).toEqual(['high', 'low', 'middle'])
 })
 
-it('the saved background has 100 rows, and no text of any other row', () => {
+it('the saved background has 100 rows, and no text of a single row', () => {
   const dir = folder()
   expect(readBackground(dir)).toBeUndefined()
   saveBackground(
@@ -317,7 +317,7 @@ it('the saved background has 100 rows, and no text of any other row', () => {
       { target: 'left' },
     ),
   )
-  expect(readFileSync(join(dir, 'background.json'), 'utf8').match(/person \d+/g)).toHaveLength(100)
+  expect(readFileSync(join(dir, 'background.json'), 'utf8')).not.toMatch(/person \d+/)
   expect(readBackground(dir)).toMatchObject({ rows: 100, featureNames: ['age', 'plan', 'calls', 'joined', 'noise', 'name'] })
   writeFileSync(join(dir, 'background.json'), '{"rows":')
   expect(() => readBackground(dir)).toThrow('cannot read')

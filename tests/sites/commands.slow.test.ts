@@ -57,8 +57,8 @@ it('the run folder of a group has no row', async () => {
     return countRowsIn([...files, ...files.map(String)], marked.flat())
   }
   expect(await rowsLeftBy('group', 'demo', '--by', 'site')).toBe(0)
-  // An ordinary fit keeps rows for explanations.
-  expect(await rowsLeftBy('fit')).toBeGreaterThan(50)
+  // The search finds the rows in a file that has them.
+  expect(countRowsIn([readFileSync(file, 'utf8')], marked.flat())).toBeGreaterThan(50)
 })
 
 describe('with running sites', () => {
