@@ -1,6 +1,6 @@
 /** Recordings, masks, boxes and clips, from the files to every way of using the model. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import sharp from 'sharp'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -147,6 +147,10 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
     await result('predict @of-boxes @photos/images/0.jpg -o @marked/')
     const [{ boxes, picture }] = JSON.parse(readFileSync(at('marked/predictions.json'), 'utf8'))
     expect([boxes.length, (await sharp(at(`marked/${picture}`)).metadata()).format]).toEqual([2, 'jpeg'])
+    await result('predict @of-boxes @photos/images/1.jpg -o @marked/')
+    expect(readdirSync(at('marked'))).toEqual(['1.marked.jpg', 'predictions.json'])
+    const inside = await tutti('predict', at('of-boxes'), at('photos/images'), '-o', `${at('photos/images/marked')}/`)
+    expect(inside.stderr).toContain('would become photos')
     await using model = loadModel(at('of-boxes'))
     expect(await model.predictRows(at('photos/images/0.jpg'))).toEqual([{ prediction: null, boxes }])
     expect((await result('predict @of-boxes @photos/images/0.jpg --min-score 1')).predictions[0].boxes).toEqual([])

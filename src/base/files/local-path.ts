@@ -1,4 +1,5 @@
 import { fstatSync, statSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { ConfigError } from '../errors.ts'
 import { isAddress, shownAddress } from '../text/address.ts'
 import { faultText } from '../text/fault-text.ts'
@@ -27,4 +28,10 @@ export function isSameFile(one: string | number, other: string | number): boolea
   } catch {
     return false
   }
+}
+
+/** Whether a path is a folder or lies below it, also through links. */
+export function isWithin(path: string, folder: string): boolean {
+  const own = resolve(path)
+  return isSameFile(own, folder) || (dirname(own) !== own && isWithin(dirname(own), folder))
 }

@@ -2,7 +2,7 @@
 import { copyFileSync, existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
-import { isSameFile } from '../../base/files/local-path.ts'
+import { isSameFile, isWithin } from '../../base/files/local-path.ts'
 import { beforeReplacing, requireWritable } from '../../base/files/replace-file.ts'
 import { unusedPath } from '../../base/files/unused-path.ts'
 import { isFolder, partFiles } from '../../data/files/part-files.ts'
@@ -37,7 +37,10 @@ export function guardOutputFile(target: string, output: Output, files: CommandFi
   if (runFolders.flatMap(filesOfRun).includes(resolve(target)))
     throw new ConfigError(`${command}: the run itself writes ${target} — expected another name for --output`)
   const isTarget = (file: string | number): boolean => isSameFile(file, target)
-  if (!existsSync(target) || ![standardInput, ...inputs, ...inputs.flatMap(filesWithin)].some(isTarget)) return undefined
+  const isRead = (): boolean =>
+    [standardInput, ...inputs, ...inputs.flatMap(filesWithin)].some(isTarget) ||
+    inputs.some((input) => isFolder(input) && modelsOf(input).length === 0 && isWithin(target, input))
+  if (!existsSync(target) || !isRead()) return undefined
   const named = inputs.filter((input) => !replaceable.includes(input)).flatMap((input) => [input, ...modelsOf(input)])
   if (writesInPlace || named.some(isTarget))
     throw new ConfigError(`${command}: ${target} is the file that is read — expected another one for the output, got the same`)

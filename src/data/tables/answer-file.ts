@@ -1,6 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { Replacement, writeError } from '../../base/files/replace-file.ts'
+import { removeLeftovers } from '../../base/files/leftovers.ts'
 
 /** The file of `--output`. An existing file is replaced only by `finish`. */
 export interface AnswerFile extends AsyncDisposable {
@@ -19,7 +20,12 @@ export async function openAnswerFile(path: string): Promise<AnswerFile> {
   const target = isThere ? realpathSync(path) : path
   // A signal may end the process before the first write, and must leave no temporary file.
   let file: Replacement | undefined
-  const opened = (): Replacement => (file ??= new Replacement(target))
+  function opened(): Replacement {
+    if (file) return file
+    file = new Replacement(target)
+    removeLeftovers(target)
+    return file
+  }
   return {
     write: async (content) => opened().write(typeof content === 'string' ? Buffer.from(content) : content),
     finish: async () => opened().finish(),

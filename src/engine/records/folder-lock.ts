@@ -7,6 +7,7 @@ import { readText } from '../../base/memory/machine.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { temporaryName, writeGuards } from '../../base/files/replace-file.ts'
 import { keepFresh, refreshEveryMs } from './keep-fresh.ts'
+import { isAlive } from '../../base/files/leftovers.ts'
 
 /** The lock file. It exists while a run writes to the folder, and identifies the run's process. */
 export const lockFile = 'running.json'
@@ -159,14 +160,6 @@ function now(path: string): number {
   const mtimeMs = changedAt(probe)
   rmSync(probe, { force: true })
   return mtimeMs
-}
-
-export function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
 }
 
 /** The start time of a process in Linux clock ticks. Empty on other systems and for zombie processes. */

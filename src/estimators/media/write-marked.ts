@@ -1,9 +1,9 @@
 /** Writes the boxes or masks of photos into a folder: a picture of each photo, each mask as PNG, and a list in JSON. */
-import { existsSync, readdirSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { randomUUID } from 'node:crypto'
+import { rmSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
-import { isSameFile, requireLocalPath } from '../../base/files/local-path.ts'
-import { replaceFile } from '../../base/files/replace-file.ts'
+import { isWithin, requireLocalPath } from '../../base/files/local-path.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { withoutEnding } from '../../data/media/sources/source.ts'
 import { pixelsOfMask } from '../../data/media/targets/mask.ts'
@@ -14,9 +14,11 @@ import { type AnswerTask, startAnswering } from '../predict/jobs/answer-task.ts'
 import type { RowJob } from '../predict/jobs/row-job.ts'
 import { openSources } from '../predict/jobs/sources.ts'
 import { markedPhoto, maskImage } from './pictures.ts'
+import { objectIn } from '../../base/files/object-in.ts'
+import { readText } from '../../base/memory/machine.ts'
+import { openPartStore, unfinished } from '../../data/tables/part-store.ts'
 
 const listFile = 'predictions.json'
-const ownFile = /^predictions\.json$|\.marked\.jpg$|\.predicted\.png$|^\./
 /** The limits of the longer side of a picture, in pixels. */
 const sides = { least: 480, most: 2048 }
 
@@ -46,7 +48,10 @@ export const markPhotos: AnswerTask<object, Marked[]> = {
     }),
 }
 
-/** @throws {ConfigError} if the folder has other files than earlier predictions */
+/**
+ * Earlier predictions are replaced only after all photos have their pictures.
+ * @throws {ConfigError} if the folder has other files, or lies within an input
+ */
 export async function writeMarked(
   job: RowJob,
   files: readonly string[],
@@ -56,21 +61,47 @@ export async function writeMarked(
   requireLocalPath('out', folder)
   if (reading.keep ?? reading.keepAll)
     throw new ConfigError('predict: a folder of pictures keeps no columns — expected a table as the output (name a .csv or .jsonl file)')
-  const input = files.find((file) => isSameFile(file, folder) || isSameFile(dirname(file), folder))
-  const other = input ?? (existsSync(folder) ? readdirSync(folder).find((name) => !ownFile.test(name)) : undefined)
+  const input = files.find((file) => isWithin(folder, file))
+  if (input !== undefined)
+    throw new ConfigError(`predict: the pictures in ${folder} would become photos of ${input} — expected a folder outside of it`)
+  using store = await openPartStore(folder)
+  const earlier = (await store.list()).filter((name) => !name.startsWith('.'))
+  const own = listedIn(folder)
+  const other = earlier.find((name) => !own.has(name) && !name.startsWith(unfinished))
   if (other !== undefined)
     throw new ConfigError(faultText(`predict: ${folder} has other files`, 'only earlier predictions', other, 'name a new folder'))
+
+  const staging = unfinished + randomUUID()
+  using _ = { [Symbol.dispose]: () => rmSync(join(folder, staging), { recursive: true, force: true }) }
   const freeName = nameGiver()
-  const lines: string[] = []
+  const entries: Entry[] = []
   for await (const some of job.answer(markPhotos, {}, await openSources(files, job.opened, reading, job.context)))
     for (const { file, boxes, picture, mask } of some) {
       const name = freeName(withoutEnding(basename(file)))
       const entry = { file, picture: `${name}.marked.jpg`, mask: mask && `${name}.predicted.png`, boxes }
-      replaceFile(join(folder, entry.picture), picture)
-      if (mask) replaceFile(join(folder, entry.mask!), mask)
-      lines.push(JSON.stringify(entry))
+      await store.write(`${staging}/${entry.picture}`, picture, true)
+      if (mask) await store.write(`${staging}/${entry.mask}`, mask)
+      entries.push(entry)
     }
-  replaceFile(join(folder, listFile), Buffer.from(`[\n${lines.join(',\n')}\n]\n`))
+  await store.write(`${staging}/${listFile}`, Buffer.from(`[\n${entries.map((entry) => JSON.stringify(entry)).join(',\n')}\n]\n`), true)
+  // The list comes first, so that a job which is killed now leaves no picture that it does not name.
+  for (const name of earlier) if (name !== listFile) await store.remove(name)
+  for (const name of [listFile, ...entries.flatMap(namesOf)]) await store.move(`${staging}/${name}`, name)
+}
+
+/** One photo in the list. */
+interface Entry {
+  readonly picture: string
+  readonly mask?: string | undefined
+}
+
+const namesOf = ({ picture, mask }: Entry): string[] => (mask ? [picture, mask] : [picture])
+
+/** The files that an earlier job has provably written. */
+function listedIn(folder: string): ReadonlySet<string> {
+  const { entries } = objectIn(`{"entries":${readText(join(folder, listFile))}}`) ?? {}
+  const isOwn = Array.isArray(entries) && entries.every((entry: Partial<Entry> | null) => typeof entry?.picture === 'string')
+  return new Set(isOwn ? [listFile, ...entries.flatMap(namesOf)] : [])
 }
 
 /** Photos of different folders may have one name. Some file systems ignore its case. */

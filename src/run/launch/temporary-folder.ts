@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { beforeExitNow } from '../../base/before-exit.ts'
 import { scratchFolder } from '../../data/disk/scratch-file.ts'
-import { isAlive } from '../../engine/records/folder-lock.ts'
+import { isAlive } from '../../base/files/leftovers.ts'
 
 /** A shorter run creates no folder, unless it loses a worker. */
 const shortRunMs = 500

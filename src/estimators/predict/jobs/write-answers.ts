@@ -48,7 +48,7 @@ export async function openSink(path: string, inputs: readonly string[], output: 
 /** Readers include the subfolders of a table, unless their names start with a dot or an underscore. */
 function wouldJoin(folder: string, input: string): boolean {
   const names = relative(input, folder).split(sep)
-  return isFolder(input) && names.every((name) => /^[^._]/.test(name)) && partFiles(input) !== undefined
+  return isFolder(input) && names.every((name) => !/^[._]/.test(name)) && partFiles(input) !== undefined
 }
 
 /** Yields the predictions in order, encoded for `sink`, or else as plain rows. @throws {DataError} for a bad row, or if there is none */
