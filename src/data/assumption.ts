@@ -1,3 +1,5 @@
+import { DataError } from '../base/errors.ts'
+
 /** An assumption that a reader made because a file is ambiguous. */
 export interface Assumption {
   /**
@@ -16,6 +18,16 @@ export interface Assumption {
   readonly column?: number
   /** One line that describes the assumption and names the option that overrides it. */
   readonly text: string
+  /** Present if another reading fits as well. It is the error that then stops the reader. @internal */
+  readonly doubt?: string
+  /** Set for a last row that is called a total. @internal */
+  readonly isTotal?: true
   /** For a column of dates: one of its texts, whose format forecasts copy. @internal */
   readonly example?: string
+}
+
+/** @throws {DataError} for the first assumption that has a doubt, unless the reader has the option `lenient` */
+export function requireCertain(assumed: readonly Assumption[], { lenient }: { readonly lenient?: boolean }): void {
+  const doubt = lenient ? undefined : assumed.find((each) => each.doubt !== undefined)?.doubt
+  if (doubt !== undefined) throw new DataError(doubt)
 }

@@ -88,8 +88,8 @@ export interface Dataset {
   readonly categories?: readonly (readonly string[] | null)[]
   /** For each feature column: the format of its dates, or `null` for other columns. Dates are stored as days since 1970-01-01. */
   readonly dates?: readonly (DateOrder | null)[]
-  /** For each feature column: whether its numbers may have extra characters, such as `$1,200`. */
-  readonly amounts?: readonly boolean[]
+  /** For each feature column: whether its numbers may have extra characters, such as `$1,200`. A text is their unit or currency sign. */
+  readonly amounts?: readonly (boolean | string)[]
   /** For each feature column: the type that the caller gave to it, or `null` if the type was detected. */
   readonly declared?: readonly (DeclaredType | null)[]
   /** The texts that mark a missing value, if the caller gave them to the reader, or if it found unusual ones among numbers. */

@@ -24,6 +24,8 @@ export interface RowRules {
   readonly fitsOnSplits: boolean
   /** Whether preprocessing leaves out the values of single rows and persons. */
   readonly hidesRows: boolean
+  /** Whether readers guess where a file is ambiguous, and leave totals, units and bounds as they are. */
+  readonly isLenient: boolean
   /** Whether a text encoder is read with only its basic settings. */
   readonly hasBasicEncoder: boolean
 }
@@ -42,5 +44,6 @@ export const usualRowRules: RowRules = {
   preparation: 'automatic',
   fitsOnSplits: true,
   hidesRows: true,
+  isLenient: false,
   hasBasicEncoder: false,
 }

@@ -13,6 +13,7 @@ export const rulesOf050 = {
   preparation: 'automatic',
   fitsOnSplits: true,
   hidesRows: false,
+  isLenient: true,
   hasBasicEncoder: false,
 }
 

@@ -169,12 +169,9 @@ describe.each<[string, string, () => Promise<string>]>([
   it('treats many blocks as one input', async () => {
     const many = Array<Row>(4200).fill(good)
     expect((await agreed([{ ...good, age: '1,200' }, ...many, { ...good, age: '2,5' }])).error).toContain("'2,5' in row 4201")
-    // Only the last row shows that the month comes first.
     const rows = [...many, { ...good, since: '04/25/2024' }]
-    const outcome = await agreed(rows)
-    expect(outcome.notes).toContainEqual(expect.stringContaining('since are read with the month first'))
-    expect(outcome.answers![0]).toEqual((await library([{ ...good, since: '2024-03-04' }])).answers![0])
-    expect(await predicted(csv(rows))).toEqual(outcome)
+    expect((await agreed(rows)).error).toContain("'04/25/2024' in row 4200")
+    expect((await predicted(csv(rows))).error).toContain("'04/25/2024'")
   })
 })
 

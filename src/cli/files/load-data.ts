@@ -102,6 +102,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
     ...present({ detect }),
     ...(!rowRules.keepsTypes && (id === 'parquet' || id === 'arrow') && { guessTypes: true }),
     ...('firstYear' in known && id !== 'numpy' && rowRules.dates),
+    ...(rowRules.isLenient && 'lenient' in known && { lenient: true }),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }

@@ -17,6 +17,7 @@ export function withTableFlags(text: string): string {
     .replaceAll("task: 'classification'", '--task classes')
     .replaceAll(/\bthe option (sheet|encoding)\b/g, '--$1')
     .replaceAll(/\bheaderRow(?= sets| cannot)/g, flagOf)
+    .replaceAll(/\brows: (?=\d+ (leaves|reads) it)/g, '--rows ')
     .replaceAll("target: 'none'", '--target none')
     .replaceAll(/\btarget(?= names another)|(?<=\(leave out )target(?=\))/g, flagOf)
     .replaceAll(/\bzones: '(utc|local)'/g, '--zones $1')

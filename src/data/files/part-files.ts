@@ -4,6 +4,7 @@ import { faultAt, fileFault, openFault } from './file-fault.ts'
 import { refAt } from './file-refs.ts'
 import { icebergVersions, withoutOldParts } from './lake-tables.ts'
 import { alternatives, nameTest, wildcard } from './path-pattern.ts'
+import { isTemporary } from '../../base/files/replace-file.ts'
 
 /** Matches the names of image files. */
 export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
@@ -162,7 +163,7 @@ function* filesBelow(folder: string): Generator<string> {
   for (const entry of entriesOf(folder)) {
     const path = join(folder, entry.name)
     if (!entry.isFile() && statSync(path, { throwIfNoEntry: false })?.isDirectory()) yield* filesBelow(path)
-    else yield path
+    else if (!isTemporary(entry.name)) yield path
   }
 }
 
@@ -172,7 +173,9 @@ function matches(pattern: string): string[] {
   const [folders, name] = [matches(dirname(pattern)), basename(pattern)]
   if (name === '**') return folders.flatMap((folder) => [...foldersFrom(folder)])
   const fits = nameTest(name)
-  return folders.flatMap((folder) => entriesOf(folder).flatMap((entry) => (fits(entry.name) ? [join(folder, entry.name)] : [])))
+  return folders.flatMap((folder) =>
+    entriesOf(folder).flatMap((entry) => (fits(entry.name) && !isTemporary(entry.name) ? [join(folder, entry.name)] : [])),
+  )
 }
 
 /** The order does not depend on the locale, so it is the same on all hosts. */

@@ -15,6 +15,8 @@ export interface SheetText {
   /** The CSV fields of a row, from 0. */
   readonly fieldsAt: (row: number) => string[]
   readonly others: readonly string[]
+  /** The names of the other sheets whose first row of several cells is the same. */
+  twins(): string[]
 }
 
 type Find = (name: string) => string | undefined
@@ -111,10 +113,23 @@ export function sheetText(read: Find, wanted?: string | number): SheetText {
   const formats = formatsIn(find('xl/styles.xml'))
   for (const { name, xml } of sheets) {
     const table = tableIn(xml, texts, formats, is1904)
-    if (table) return { name, ...table, others: sheets.map((sheet) => sheet.name).filter((other) => other !== name) }
+    if (!table) continue
+    const others = sheets.filter((other) => other.name !== name)
+    const headOf = (sheet: string): string | undefined => tableIn(firstRowsOf(sheet), texts, formats, is1904)?.head
+    const twins = (): string[] => others.flatMap((other) => (headOf(other.xml) === table.head ? [other.name] : []))
+    return { name, ...table, others: others.map((other) => other.name), twins }
   }
   throw new Error(`${chosen ? `the sheet ${chosen.name}` : 'a workbook'} without a table`)
 }
+
+const firstRowsOf = (xml: string): string =>
+  xml.slice(
+    0,
+    xml
+      .matchAll(/<\/(?:\w+:)?row>/g)
+      .drop(20)
+      .next().value?.index,
+  )
 
 /** Converts a sheet to CSV text. Returns undefined if it has fewer than two rows or two columns. */
 function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[], is1904: boolean) {
@@ -152,7 +167,12 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
   if (last * width > Math.min(1000 * filled, mostCells)) throw new Error('a few cells that are very far apart')
   // The table may start in any column, so empty columns on the left are dropped.
   const fieldsAt = (at: number): string[] => Array.from({ length: width }, (_, i) => present[at][least + i] ?? '')
-  return { fieldsAt, text: present.map((cells, at) => (cells.length === 0 ? '' : fieldsAt(at).join(','))).join('\n') }
+  const head = present
+    .values()
+    .map((cells) => cells.filter(Boolean))
+    .find(({ length }) => length > 1)
+    ?.join()
+  return { fieldsAt, head, text: present.map((cells, at) => (cells.length === 0 ? '' : fieldsAt(at).join(','))).join('\n') }
 }
 
 /** `B3` is column 1. */

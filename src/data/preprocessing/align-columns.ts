@@ -24,7 +24,7 @@ export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dat
     featureNames: columns.map(({ name }) => name),
     categories: ifAny(columns.map(({ words }) => words ?? null)),
     dates: ifAny(columns.map(({ date }) => date ?? null)),
-    amounts: ifAny(columns.map(({ isAmount = false }) => isAmount)),
+    amounts: ifAny(columns.map(({ unit, isAmount = false }) => unit ?? isAmount)),
     missingTexts: columns.find(({ missing }) => missing)?.missing,
     decimal: columns.find(({ decimal }) => decimal)?.decimal,
     normalize: { scale: 1, shift: 0 },

@@ -1,4 +1,4 @@
-/** New rows write dates and numbers as the training rows did, unless their texts are impossible in that format. */
+/** New rows write dates and numbers as the training rows did. Their texts decide only what those did not show. */
 import { type DateOrder, daysOf, orderIn } from '../dates/date-text.ts'
 import { type DecimalPoint, amountOf } from '../readers/number-text.ts'
 import type { ColumnInfo } from './table.ts'
@@ -17,16 +17,11 @@ export const isDated = (column: ColumnInfo | undefined): boolean => column?.date
 
 /** The order of day and month in some texts, or undefined if they do not decide it. @param usual - The order in training */
 export function orderOfNew(words: readonly string[], usual: DateOrder): DateOrder | undefined {
+  // Otherwise, one impossible date would change the answers of all other rows.
+  if (plainOrder(usual) === 'day' || plainOrder(usual) === 'month') return usual
   const texts = words.filter((word) => /\d/.test(word))
   const order = orderIn(texts)
   return order && (texts.some((text) => Number.isNaN(daysOf(text, usual))) ? withRules(usual, { order }) : usual)
-}
-
-/** Says so if new rows have swapped the day and the month of a training column. */
-export function noteOrder({ name, date }: ColumnInfo, found: DateOrder | undefined, notes: ReadingNotes): void {
-  const [usual, order] = [date, found].map(plainOrder)
-  if ((usual === 'day' && order === 'month') || (usual === 'month' && order === 'day'))
-    notes.say(`all dates of ${name} are read with the ${order} first, because some are impossible with the ${usual} first, as in training`)
 }
 
 /** Says so if a model has learned from local times, and a new cell does not tell its own. */

@@ -3,7 +3,7 @@ import { shownText } from '../../base/text/fault-text.ts'
 import { cellFault } from '../cell-fault.ts'
 import { dateExample, daysOfDate, daysOfNumber } from '../dates/date-text.ts'
 import { numberFault } from '../require-numbers.ts'
-import { CellFormats, noteOrder, noteUtc } from './cell-formats.ts'
+import { CellFormats, noteUtc } from './cell-formats.ts'
 import { checkedCells, type ReadingNotes } from './checked-rows.ts'
 import { type ColumnBlock, type TrainedColumns, usedColumns } from './column-block.ts'
 import { remembered } from './remembered.ts'
@@ -41,7 +41,6 @@ export function readColumns(rows: readonly unknown[], like: TrainedColumns, read
           const coder = column.words && categoryCoder(column)
           const format = coder ? column : formats.of(at, column, cells.slice(place, (at + 1) * count))
           if (coder) columns[at] = { ...column, words: coder.words }
-          if (!formats.given.dates) noteOrder(column, format.date, notes)
           parse = coder ? categoryParser(column, coder) : numberParser(format, notes)
         }
         value = parse(cells[place], row)
@@ -99,6 +98,10 @@ function cached(parse: Parser): Parser {
 function categoryParser(column: ColumnInfo, coder: ReturnType<typeof categoryCoder>): Parser {
   return cached((cell, row) => {
     if (cell instanceof Date) return coder.ofNumber(daysOfCell(cell, column, row), isoDates)
+    if (Number.isInteger(cell) && !Number.isSafeInteger(cell)) {
+      const what = `data: column ${column.name} of ${name} has a number that has lost digits`
+      throw cellFault(row, column.name, what, 'at most 15 digits', String(cell), 'write the code as a text, in quotes')
+    }
     return typeof cell === 'number' ? coder.ofNumber(cell) : coder.ofText(String(cell).normalize())
   })
 }

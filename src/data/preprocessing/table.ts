@@ -9,7 +9,8 @@ import { columnStrip } from './column-strip.ts'
 import { type Dataset, type DeclaredType, isDataset } from '../dataset.ts'
 import { dateExample, type DateOrder, daysInColumn, daysOfNumber, orderIn } from '../dates/date-text.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
-import { amountOf, numberOf } from '../readers/number-text.ts'
+import { amountOf, boundOf, type DecimalPoint, numberOf } from '../readers/number-text.ts'
+import { measureOf } from '../readers/units.ts'
 import { missingWords } from '../readers/table-columns.ts'
 import { anyCaseFinder, findCategory, findSpelling, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
@@ -34,6 +35,8 @@ export interface ColumnInfo {
   readonly date?: DateOrder
   /** Whether the numbers may have extra characters, such as `$1,200` or `30%`. */
   readonly isAmount?: boolean
+  /** The unit or the currency sign of these numbers. Another one is an error. */
+  readonly unit?: string
   /** The decimal separator in the file, if it was a comma. */
   readonly decimal?: ','
   /** The texts that marked a missing value, in addition to the usual ones. */
@@ -115,7 +118,11 @@ function tableOfDataset(dataset: Dataset): Table {
   const names = featureNames ? uniqueNames(featureNames) : placeNames(width)
   const described = (column: string, at: number): ColumnInfo => {
     const [words, date, isAmount, declared] = [categories?.[at], dates?.[at], amounts?.[at], dataset.declared?.[at]]
-    const ofNumbers = { ...(isAmount && { isAmount }), ...(decimal && !words && !date && { decimal }) }
+    const ofNumbers = {
+      ...(isAmount && { isAmount: true }),
+      ...(typeof isAmount === 'string' && { unit: isAmount }),
+      ...(decimal && !words && !date && { decimal }),
+    }
     const given = { ...(missing && { missing }), ...(declared && { declared }), ...(dataset.ignoresCase && { ignoresCase: true }) }
     return { name: column, ...(words && { words }), ...(date && { date }), ...ofNumbers, ...given }
   }
@@ -286,7 +293,10 @@ export function categoryCoder(column: ColumnInfo) {
 const plainNumbers: ColumnInfo = { name: '' }
 const keyOf = (value: number): number => (Number.isInteger(value) ? value : Math.fround(value))
 const wordsByValue = remembered((known: readonly string[]) =>
-  remembered((format: ColumnInfo) => new Map(known.map((word) => [keyOf(meaningOf(word, format)), word]))),
+  remembered(
+    (format: ColumnInfo) =>
+      new Map(known.filter((word) => Number.isNaN(boundOf(word))).map((word) => [keyOf(meaningOf(word, format)), word])),
+  ),
 )
 
 interface MatchedWords {
@@ -339,6 +349,10 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
       throw cellFault(row, name, what, `${expected}, as in training`, got, 'use the same type as in training')
     }
   }
+  if (own.unit !== undefined && column.unit !== undefined && own.unit !== column.unit)
+    return (value, row) => {
+      throw textFault(table, column, `${value} ${own.unit}`, row)
+    }
   if (own.date) return dateMatcher(own.date, column)
   if (!words) {
     // Only markers that the reader of these rows did not know can still appear as numbers.
@@ -360,8 +374,10 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
 }
 
 /** The error for a text in a column of numbers or dates. */
-export function textFault(table: string, { name, date }: ColumnInfo, text: string, row: number): DataError {
-  const [content, expected] = date ? ['a text that cannot be read', dateExample(date)] : ['text', 'numbers']
+export function textFault(table: string, { name, date, unit }: ColumnInfo, text: string, row: number): DataError {
+  const [content, expected] = date
+    ? ['a text that cannot be read', dateExample(date)]
+    : ['text', unit === undefined ? 'numbers' : `numbers in ${unit}`]
   const what = `data: column ${name} of ${table} contains ${content}`
   const isUnclear = date && date !== 'time' && (['day', 'month'] as const).some((order) => !Number.isNaN(daysInColumn(text, order)))
   const fix = isUnclear ? 'write the year first; for a file, you can also set --dates day or month' : 'fix it, or leave the field empty'
@@ -369,14 +385,18 @@ export function textFault(table: string, { name, date }: ColumnInfo, text: strin
 }
 
 /** Parses a text in the format of a column. Returns NaN if it is not a number. */
-export function meaningOf(word: string, { date, isAmount = false, decimal }: Pick<ColumnInfo, 'date' | 'isAmount' | 'decimal'>): number {
+export function meaningOf(word: string, format: Pick<ColumnInfo, 'date' | 'isAmount' | 'unit' | 'decimal'>): number {
+  const { date, isAmount = false, unit, decimal } = format
   if (date) return daysInColumn(word, date)
+  const parse = (point: DecimalPoint): number => {
+    const value = unit === undefined ? (isAmount ? amountOf : numberOf)(word, point) : measureOf(word, unit, point)
+    return Number.isNaN(value) ? boundOf(word, point) : value
+  }
   // A decimal point is accepted too, because programs write one even if the training file had a comma.
-  const value = decimal ? (isAmount ? amountOf : numberOf)(word, decimal) : Number.NaN
+  const value = decimal ? parse(decimal) : Number.NaN
   if (!Number.isNaN(value)) return value
-  if (isAmount) return amountOf(word, '.')
-  const plain = truthOf(word) ?? Number(word)
-  return Number.isNaN(plain) ? numberOf(word) : plain
+  const plain = isAmount ? Number.NaN : (truthOf(word) ?? Number(word))
+  return Number.isNaN(plain) ? parse('.') : plain
 }
 
 /** The values of those texts that are numbers, both exact and rounded to float32. */

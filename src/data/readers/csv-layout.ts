@@ -107,7 +107,7 @@ export function withSample(layout: CsvLayout, records: readonly TextRecord[], op
 function settlePoint(
   rows: readonly TextRecord[],
   delimiter: string,
-  { decimal, usualDecimal, numberColumns }: CsvOptions & SelectingOptions,
+  { decimal, usualDecimal, numberColumns, select }: CsvOptions & SelectingOptions,
 ): { readonly point: '.' | ','; readonly notes: readonly Assumption[] } {
   if (decimal) return { point: decimal, notes: [] }
   const { point, example } = pointIn(rows, (usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',', numberColumns)
@@ -115,7 +115,16 @@ function settlePoint(
   if (usualDecimal) return { point: usualDecimal, notes: [] }
   const other = point === '.' ? ',' : '.'
   const text = `${example} is read as ${numberOf(example, point)}: decimal: '${other}' reads it as ${numberOf(example, other)}`
-  return { point, notes: [{ kind: 'numbers', text }] }
+  // Between commas, a number has a comma only if a program has grouped its thousands.
+  if (delimiter === ',' || select) return { point, notes: [{ kind: 'numbers', text }] }
+  const readings = (['.', ','] as const).map((each) => `decimal: '${each}' reads ${numberOf(example, each)}`).join(', and ')
+  const doubt = faultText(
+    'csv: the decimal separator is unclear',
+    'a number that shows it, such as 0,5 or 0.5',
+    `only numbers such as ${example}`,
+    readings,
+  )
+  return { point, notes: [{ kind: 'numbers', text, doubt }] }
 }
 
 /** Detects the decimal separator. If the first rows are ambiguous, it looks at all given rows. */

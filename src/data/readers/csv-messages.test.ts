@@ -107,8 +107,8 @@ describe('csv', () => {
   })
 
   it('reports its assumptions', async () => {
-    const rows = Array.from({ length: 24 }, (_, i) => `${i + 1};1,234;${1_700_000_001 + i};${i % 2}`)
-    const { assumed } = await read(`id;size;time;y\n${rows.join('\n')}\n`)
+    const rows = Array.from({ length: 24 }, (_, i) => `${i + 1},"1,234",${1_700_000_001 + i},${i % 2}`)
+    const { assumed } = await read(`id,size,time,y\n${rows.join('\n')}\n`)
     expect(assumed?.map(({ kind, column }) => [kind, column])).toEqual([
       ['numbers', undefined],
       ['label', 3],

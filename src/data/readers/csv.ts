@@ -1,6 +1,6 @@
 import { basename } from 'node:path'
 import { grouped } from '../../base/text/format.ts'
-import type { Assumption } from '../assumption.ts'
+import { type Assumption, requireCertain } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
 import { contentSample } from '../files/content-sample.ts'
@@ -75,6 +75,7 @@ export async function readTable(
       table.merged = new MergedTexts(columns, (number) => queryText(texts!.unchanged(number)))
       settled = { ...layout, sample: [], assumed: [] }
       assumed = [...layout.assumed, ...columns.assumed]
+      requireCertain(assumed, options)
       if (parts.needsRoom) requireRows(path, rows, table.width, options, 1.5)
       parts.split?.begin(table)
       const fromWorkers = await parts.workers?.read({ columns, options, assumed, rows, layout: settled, encoding: texts.encoding })

@@ -38,7 +38,7 @@ test.each([
 ] as const)('a model with the rules %s keeps its century', (date, expected) => {
   for (const name of ['joined', 'born']) {
     const like = { columns: [{ name, date }], isNamed: true }
-    for (const text of ['6/15/35', '15/6/35', '15-Jun-35'])
+    for (const text of ['6/15/35', '15-Jun-35'])
       expect(shown(readColumns([[text]], like, { dtype: 'float64', notes: new RowNotes() }).byColumn)).toEqual([expected])
     expect(shown(matchColumns(tableOf(read(name, ['6/15/35'])), like).read(0, 0, 1))).toEqual([expected])
     expect(shown(matchColumns(tableOf(read(name, ['2040-06-15'])), like).read(0, 0, 1))).toEqual(['2040-06-15'])

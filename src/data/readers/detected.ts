@@ -51,6 +51,8 @@ export interface PlainColumns {
   readonly roles: readonly ColumnRole[]
   readonly amounts: readonly number[]
   readonly percents: readonly number[]
+  readonly units?: readonly (readonly [column: number, unit: string])[]
+  readonly readsBounds?: boolean | undefined
   readonly dates: readonly (readonly [column: number, order: DateOrder])[]
   readonly strays?: readonly (readonly [column: number, rule: StrayRule])[]
   readonly literals?: readonly (readonly [column: number, kind: LiteralKind])[]

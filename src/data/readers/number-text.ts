@@ -35,11 +35,18 @@ function withoutSigns(text: string): string {
   return text.replaceAll(/[\p{Sc}%()]/gu, '').trim()
 }
 
-/** The number in an {@link isAmount amount}: brackets make it negative. */
+/** The number in an {@link isAmount amount}: brackets or a final minus make it negative. */
 export function amountOf(text: string, point: DecimalPoint): number {
+  if (text.endsWith('-') && /^\d/.test(text)) return -numberOf(text.slice(0, -1), point)
   const value = numberOf(withoutSigns(text), point)
   return text.includes('(') ? -value : value
 }
+
+const boundSign = /^(?:[<>]=?|[≤≥])\s*(?=[-+]?[.,]?\d)/
+
+/** The number in a text such as `<10`, which laboratories write for a value beyond their range. NaN for other texts. */
+export const boundOf = (text: string, point: DecimalPoint = '.'): number =>
+  boundSign.test(text) ? numberOf(text.replace(boundSign, ''), point) : Number.NaN
 
 /**
  * Detects the decimal separator of the numbers in these texts. If no number decides it, `example` is an ambiguous one, such as `1,234`.

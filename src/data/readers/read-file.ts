@@ -123,6 +123,14 @@ async function readWith<O extends ReadOptions>(
     if (error instanceof DataError && 'mixed' in error.details) return read({ mixed: error.details['mixed'] })
     throw error
   })
+  if (
+    !files &&
+    Object.keys(inner).length === 0 &&
+    options.rows === undefined &&
+    !(options as TableOptions).lenient &&
+    dataset.assumed?.some(({ isTotal }) => isTotal)
+  )
+    return await withoutTotal(dataset, (rows) => readWith(reader, path, { ...options, rows }, context, inner))
   checkUnusedOptions(reader.id, options, dataset)
   // The reader chose these options after it saw all rows, so they also apply to any range of rows.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
@@ -134,7 +142,8 @@ async function readWith<O extends ReadOptions>(
   const { unlabelled, ...strict } = source.options as TableOptions
   const needsOption = unlabelled === 'keep' || dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
   const assumed = [
-    ...(dataset.assumed ?? []),
+    // The option `rows` says where the rows end.
+    ...(dataset.assumed ?? []).filter(({ isTotal }) => !isTotal || options.rows === undefined),
     ...(parts.workers?.notes ?? []),
     ...testRowsNote(files ?? []),
     ...folderNotes(reader.id, files ?? [], dataset, options),
@@ -143,6 +152,18 @@ async function readWith<O extends ReadOptions>(
   const table = withOrigin(noted, needsOption ? source : { ...source, options: strict })
   await context.tableWorkers?.attach(table)
   return table
+}
+
+/** @throws {DataError} unless the last row has sums */
+async function withoutTotal(all: Dataset, readFirst: (rows: number) => Promise<Dataset>): Promise<Dataset> {
+  const { name, rows } = all
+  if (!(await import('./last-total.ts')).endsWithSums(all)) {
+    const fix = `rows: ${rows - 1} leaves it out, and rows: ${rows} reads it`
+    throw new DataError(faultText(`data: the last row of ${name} is called a total`, 'the sums of the other rows', 'other numbers', fix))
+  }
+  const dataset = await readFirst(rows - 1)
+  const note = { kind: 'rows', text: 'the last row has the sums of the others, so it is left out' } as const
+  return changeDataset(dataset, { assumed: [...(dataset.assumed ?? []), note] })
 }
 
 /** Reads the files of `parts`, or else `path`, with options that have been checked. */

@@ -186,9 +186,8 @@ it('true and false get the same codes in files of different formats', async () =
   expect([...dataset.features.values, ...dataset.target!.values]).toEqual([1, 1, 0, 2, 0, 1])
 })
 
-it('advises numeric for the negative numbers of accounting, and then reads them', async () => {
+it('reads the negative numbers of accounting', async () => {
   const rows = ['3', '(1.5)', '2.5-'].map((cell, row) => [cell, row])
-  const { assumed } = await read('csv', 'net y', rows, { target: 'y' })
-  expect(assumed![0].text).toContain("numeric: ['net'] reads them as negative numbers")
-  expect([...(await read('csv', 'net y', rows, { numeric: ['net'] })).features.values]).toEqual([3, -1.5, -2.5])
+  for (const options of [{}, { numeric: ['net'] }])
+    expect([...(await read('csv', 'net y', rows, options)).features.values]).toEqual([3, -1.5, -2.5])
 })

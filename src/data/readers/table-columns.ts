@@ -8,10 +8,11 @@ import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { warn } from '../../base/warn.ts'
 import { truthOf } from '../spellings.ts'
 import { areMostlyDates, dateColumn, hasTime, timeColumn } from './date-column.ts'
-import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
+import { amountOf, boundOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { longIntegers } from './long-integers.ts'
-import { unitNote } from './units.ts'
+import { repairOf } from './repaired-numbers.ts'
+import { measureOf, unitNote } from './units.ts'
 import type { ColumnRole, LiteralKind, PlainColumns, StrayRule } from './detected.ts'
 import { emptyLastColumns, isBookedNegative, isFlag, isPercent, isWord, measureAmong, ordinaryText, percent } from './field-forms.ts'
 import { isInfinite, isTemporal, type SourceTypes } from './source-types.ts'
@@ -63,8 +64,10 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
   readonly perhapsDates: ReadonlySet<number>
   /** The columns of numbers or dates in which a text is not an error. */
   readonly strays: ReadonlyMap<number, StrayRule>
-  /** The sign of each column that was detected as amounts of one currency. */
-  readonly currencies?: ReadonlyMap<number, string>
+  /** The unit or the currency sign of each column that was detected to have one. */
+  readonly units: ReadonlyMap<number, string>
+  /** Whether `<10` in a column of numbers is 10. */
+  readonly readsBounds?: boolean | undefined
   /** Replaces the default dtype, because float32 would round times to three minutes, or merge long integers. */
   readonly dtype?: 'float64'
   readonly assumed: readonly Assumption[]
@@ -75,19 +78,23 @@ export function settledColumns(area: string, path: string, plain: PlainColumns):
   const sets = { amounts: new Set(plain.amounts), percents: new Set(plain.percents), dates: new Map(plain.dates) }
   // The first reading has already rejected booleans in other columns.
   const flags = new Set(plain.roles.flatMap((role, column) => (role === 'numeric' ? [column] : [])))
-  const rules = { strays: new Map(plain.strays), literals: new Map(plain.literals) }
+  const rules = { strays: new Map(plain.strays), literals: new Map(plain.literals), units: new Map(plain.units) }
   return { ...plain, ...sets, ...rules, area, path, flags, perhapsDates: new Set(), assumed: [] }
 }
 
 /** Parses a text according to the type of its column. Returns NaN if it is not a valid value. */
-export function valueIn({ amounts, percents, flags, dates, point, currencies }: TableColumns, column: number, text: string): number {
+export function valueIn(
+  { roles, amounts, percents, flags, dates, point, units, readsBounds }: TableColumns,
+  column: number,
+  text: string,
+): number {
   const order = dates.get(column)
   if (order) return daysInColumn(text, order)
   if (percents.has(column)) return isPercent(text) ? numberOf(text.replace(percent, ''), point) : Number.NaN
-  if (currencies?.has(column) && !currencyOf([text, currencies.get(column)!])) return Number.NaN
-  if (amounts.has(column) && text.endsWith('-') && isBookedNegative(text)) return -numberOf(text.slice(0, -1), point)
+  if (units.has(column)) return measureOf(text, units.get(column)!, point)
   const value = (amounts.has(column) ? amountOf : numberOf)(text, point)
-  return Number.isNaN(value) && flags?.has(column) ? (truthOf(text) ?? value) : value
+  if (!Number.isNaN(value)) return value
+  return (flags?.has(column) ? truthOf(text) : undefined) ?? (readsBounds && roles[column] === 'numeric' ? boundOf(text, point) : value)
 }
 
 /** Whether a column has percentages or dates, in which a plain number is invalid. For example, `12` could mean 12% or 1200%. */
@@ -176,13 +183,29 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     note('numbers', column, `has percentages: ${present[0]} is read as ${amountOf(present[0], point)}`)
     return true
   }
-  const currencies = new Map<number, string>()
+  const units = new Map<number, string>()
   const arePrices = (column: number, present: readonly string[]): boolean => {
     const prices = present.filter(isAmount)
     const sign = prices.length * 2 > present.length && !numeric.has(column) ? currencyOf(prices) : undefined
     if (sign === undefined || prices.some((text) => Number.isNaN(amountOf(text, point)))) return false
-    currencies.set(column, sign)
+    units.set(column, sign)
     note('numbers', column, `has amounts: ${prices[0]} is read as ${amountOf(prices[0], point)}`)
+    return true
+  }
+  const booked = new Set<number>()
+  // A model that has learned a bound as a missing value keeps doing so.
+  const readsBounds = !options.lenient && !options.markers?.some((text) => !Number.isNaN(boundOf(text, point)))
+  /** Whether a column has numbers with one unit, with brackets or with bounds. @throws {DataError} for several units */
+  const areMeasures = (column: number, present: readonly string[]): boolean => {
+    const found = options.lenient ? undefined : repairOf(present, point)
+    if (found && 'units' in found && found.units.length > 1) {
+      const mend = `convert them, or keep the texts with categorical: [${named(names, column)}]`
+      throw fileFault({ area, path, what: `${nameOf(column)} has several units`, expected: 'one', got: found.units.join(' and '), mend })
+    }
+    if (!found || (found.kind === 'bounds' && !readsBounds)) return false
+    if ('units' in found) units.set(column, found.units[0])
+    else if (found.kind === 'negative numbers') booked.add(column)
+    note('numbers', column, `has ${found.kind}: ${found.example} is read as ${found.value}`)
     return true
   }
   const strays = new Map<number, StrayRule>()
@@ -303,7 +326,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (arePercents(column, hasMarkers ? values : present)) return asNumbers(column, present, markers)
     if (words.has(column)) return 'categorical'
     if (isClosed) return 'numeric'
-    if (arePrices(column, present)) return asNumbers(column, present, markers)
+    if (arePrices(column, present) || areMeasures(column, hasMarkers ? values : present)) return asNumbers(column, present, markers)
     const others = present.filter((text) => Number.isNaN(numberOf(text, point)))
     if (others.length * 2 <= present.length) {
       const numbers = present.filter((text) => !Number.isNaN(numberOf(text, point)))
@@ -332,8 +355,8 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const isFeature = (column: number): boolean => column !== label && roles[column] !== 'ignored' && !words.has(column)
   const isLong = (column: number): boolean => long[column] !== undefined && roles[column] === 'numeric' && !dates.has(column)
   const isExact = isFull && columns.some((texts, column) => isFeature(column) && (isLong(column) || texts.some(hasTime)))
-  const amounts = new Set([...numeric, ...percents, ...currencies.keys()])
-  const found = { roles, literals, amounts, percents, currencies, flags, dates, perhapsDates, strays }
+  const amounts = new Set([...numeric, ...percents, ...booked, ...units.keys()])
+  const found = { roles, literals, amounts, percents, units, readsBounds, flags, dates, perhapsDates, strays }
   return { area, path, names, point, types, ...found, ...(isExact && { dtype: 'float64' }), assumed }
 }
 

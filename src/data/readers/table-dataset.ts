@@ -39,7 +39,7 @@ export const hasGrades = ({ roles, amounts, dates }: TableColumns): boolean =>
 /** Describes the rows of a table. @throws {DataError} if some columns must be read again; see {@link Strays.notes} */
 export function tableDataset(found: TableFindings, rows: TableRows, assumed: readonly Assumption[]): Dataset {
   const { columns, options, missingCount } = found
-  const { path, names, roles, amounts, point } = columns
+  const { path, names, roles, amounts, units, point } = columns
   const { facts, features, target, classes } = rows
   const places = found.features.map(({ column }) => column)
   const types = declaredTypes({ ...columns, width: roles.length }, options)
@@ -55,7 +55,7 @@ export function tableDataset(found: TableFindings, rows: TableRows, assumed: rea
     columnNumbers: names ? undefined : places,
     categories: ifAny(facts.map(({ words }) => words ?? null)),
     dates: ifAny(facts.map(({ date }) => date ?? null)),
-    amounts: ifAny(places.map((column) => amounts.has(column))),
+    amounts: ifAny(places.map((column) => units.get(column) ?? amounts.has(column))),
     declared: ifAny(places.map((column, at) => facts[at].unique ?? types.get(column) ?? null)),
     missingTexts: markers.length > 0 ? [...new Set([...(options.missingValues ?? missingWords), ...markers])] : options.missingValues,
     decimal: point === ',' ? point : undefined,
@@ -68,12 +68,18 @@ export function tableDataset(found: TableFindings, rows: TableRows, assumed: rea
 
 /** The final column types, as plain data. */
 export function plainColumns({ columns, features, strays: found }: TableFindings, dataset: Dataset): PlainColumns {
-  const { names, point, amounts, percents, strays, literals, dtype } = columns
+  const { names, point, amounts, percents, units, readsBounds, strays, literals, dtype } = columns
   const dates = new Map(columns.dates)
   for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(features[i].column, order)
   const roles = columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
   const lenient = found.texts.length > 0 && { strays: [...strays] }
-  const rare = { ...lenient, ...(literals.size > 0 && { literals: [...literals] }), ...(dtype && { dtype }) }
+  const rare = {
+    ...lenient,
+    ...(literals.size > 0 && { literals: [...literals] }),
+    ...(dtype && { dtype }),
+    ...(units.size > 0 && { units: [...units] }),
+    ...(readsBounds && { readsBounds }),
+  }
   return { ...rare, names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
 }
 

@@ -59,7 +59,7 @@ export async function* withoutNotes(
   }
   const first = held.toString().split('\n').flatMap(cellsOf).find(Boolean)
   if (first) report({ kind: 'rows', text: `the table ends above ${excerpt(first)}; the last lines were skipped as notes` })
-  const total = lines.findIndex((line) => /^"?(grand )?totals?:?"?[,;\t]/i.test(line))
+  const total = lines.findIndex((line) => /^"?((grand )?totals?|sum|summe|gesamt(ergebnis)?):?"?[,;\t]/i.test(line))
   if (total > 1 && total === lines.length - 1)
-    report({ kind: 'rows', text: 'the last row looks like a total, but is read like the others (if it is one, remove it)' })
+    report({ kind: 'rows', isTotal: true, text: 'the last row looks like a total, but is read like the others (if it is one, remove it)' })
 }

@@ -59,6 +59,11 @@ export interface TableOptions extends ReadOptions {
    * is a date, a few texts among numbers are missing values, and a table that has dates with times is float64.
    */
   readonly detect?: 'basic' | 'full'
+  /**
+   * Whether to read a file without repairs, and to guess where two readings fit, instead of stopping. Totals then stay rows, `12kg` and
+   * `(3.50)` are texts, and `<10` is a missing value (default: false).
+   */
+  readonly lenient?: boolean
 }
 
 /** Says for each column whether the caller needs its `text`, or `nothing` of it. The types of other columns are detected. */
@@ -118,6 +123,7 @@ export const tableOptions: KnownOptions = {
   unlabelled: oneOf('error', 'drop', 'keep'),
   stripLabel: kinds.text,
   detect: oneOf('basic', 'full'),
+  lenient: kinds.flag,
   dtype: oneOf('float32', 'float64'),
 }
 

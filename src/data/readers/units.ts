@@ -1,4 +1,5 @@
 import { excerpt } from '../files/file-fault.ts'
+import { amountOf, type DecimalPoint, numberOf } from './number-text.ts'
 
 /** A number followed by letters, or preceded by three capitals: `12kg`, `3.5 km/h`, `EUR 12`. */
 const behind = /^[-+−]?[.,]?\d(?:[\d.,'’\s]*\d)?(\s*)([\p{L}°][\p{L}°²³/]{0,11}[23.]?)$/u
@@ -17,10 +18,29 @@ export function unitOf(text: string): string | undefined {
   return blank === '' && codeEnding.test(unit) ? undefined : unit
 }
 
-/**
- * Advice for a column in which most fields are numbers with a unit. The reader does not remove units, because a model that was trained on `12kg` would
- * then read `500g` as 500.
- */
+/** With fewer different values, such as `4G` and `5G`, a column is rather one of categories. */
+const fewestMeasures = 10
+
+/** `day` and `days` are one unit. */
+const singular = (unit: string): string => unit.replace(/(?<=\p{L}{3})s$/u, '')
+
+/** The units of some texts, if all are numbers with one of a few units. */
+export function unitsOf(texts: readonly string[]): string[] | undefined {
+  const distinct = [...new Set(texts)]
+  const units = distinct.map(unitOf)
+  if (distinct.length < fewestMeasures || units.includes(undefined)) return undefined
+  const found = [...new Set(units.map((unit) => singular(unit!)))]
+  return found.length <= mostUnits ? found : undefined
+}
+
+/** The number in a text that has this unit or currency sign, or none. NaN for another one. */
+export function measureOf(text: string, unit: string, point: DecimalPoint): number {
+  const own = unitOf(text)
+  if (own !== undefined) return singular(own) === unit ? numberOf(text.replace(own, '').trim(), point) : Number.NaN
+  return (text.match(/[\p{Sc}%]/gu) ?? []).every((sign) => sign === unit) ? amountOf(text, point) : Number.NaN
+}
+
+/** Advice for a column in which most fields are numbers with a unit, but which is not read as numbers. */
 export function unitNote(texts: readonly string[], readAs: 'categories' | 'classes'): string | undefined {
   const examples = texts.filter((text) => unitOf(text) !== undefined)
   const units = [...new Set(examples.map(unitOf))]

@@ -33,7 +33,7 @@ const workbook = (sheets: Readonly<Record<string, string>>, properties = ''): st
 
 it('reads the first sheet with a table, wherever it begins', async () => {
   const cover = sheet('<row r="1"><c r="A1" t="inlineStr"><is><t>Report</t></is></c></row>')
-  const dataset = await readFile(workbook({ Cover: cover, Data: table, More: table }), { dtype: 'float64' })
+  const dataset = await readFile(workbook({ Cover: cover, Data: table, More: cover }), { dtype: 'float64' })
   expect([...dataset.features.values]).toEqual([0, 19_753.25, 8 / 24, Number.NaN, 19_754, 1.5])
   expect(dataset).toMatchObject({
     featureNames: ['name', 'when', 'start'],
@@ -42,6 +42,12 @@ it('reads the first sheet with a table, wherever it begins', async () => {
     classes: ['false', 'true'],
   })
   expect(dataset.assumed?.[0]?.text).toBe('only the sheet Data is read: the option sheet selects Cover, More')
+})
+
+it('stops if several sheets have the same columns', async () => {
+  const path = workbook({ Old: table, New: table })
+  await expect(readFile(path)).rejects.toThrow('several sheets have the same columns — expected one table, got Old, New')
+  expect((await readFile(path, { sheet: 'New' })).rows).toBe(2)
 })
 
 it('reads dates that count from 1904, and XML names with a prefix', async () => {

@@ -1,6 +1,6 @@
-import { errorFromJSON, TuttiError } from '../../base/errors.ts'
+import { DataError, errorFromJSON, TuttiError } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
-import { listed, shownText } from '../../base/text/fault-text.ts'
+import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { readAll } from '../files/byte-stream.ts'
 import { asFileFault } from '../files/file-fault.ts'
 import { type SheetText, sheetText } from '../files/xlsx-text.ts'
@@ -58,7 +58,12 @@ export async function readSheet(path: string, wanted: XlsxOptions['sheet'], cont
 }
 
 async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const { name, text, others } = await readSheet(path, options.sheet, context)
+  const { name, text, others, twins } = await readSheet(path, options.sheet, context)
+  const alike = options.lenient ? [] : twins()
+  if (alike.length > 0) {
+    const fix = 'choose one with the option sheet, or save each as CSV in one folder'
+    throw new DataError(shownText(faultText('Excel: several sheets have the same columns', 'one table', listed([name, ...alike]), fix)))
+  }
   const note = shownText(`only the sheet ${name} is read: the option sheet selects ${listed(others)}`)
   const dataset = await readTable(
     path,

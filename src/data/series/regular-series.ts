@@ -84,6 +84,8 @@ export function regularSeries(
     onDoubt(doubt.text)
     if (doubt.isTooLong) return regularSeries(dataset, { ...options, step: medianStep(times, isDated) }, knownColumns)
   }
+  const ofDuplicates = rows.doubtAboutDuplicates()
+  if (ofDuplicates !== undefined) (options.onDoubt ?? refuseTimes)(ofDuplicates)
   for (const each of placed) noteClosed(rows, each)
   const series = placed.map((each) => seriesOf(each.key, each.timeline, each.points, options.gaps === 'zero' ? last : undefined))
   const others = placed.filter((each) => patternOf(each.timeline) !== patternOf(timeline)).map(nameOf)

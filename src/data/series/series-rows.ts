@@ -12,6 +12,7 @@ import { cellText, exactColumn } from './series-columns.ts'
 import { distinct, shareOf } from './spacing.ts'
 import { type TimeColumn, timeColumn, type TrainedTimes } from './time-column.ts'
 import { dateOf, slotOf, stepDays, stepText, type Timeline, timeOfSlot } from './timeline.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 
 export interface SeriesColumns {
   readonly time: string
@@ -28,6 +29,9 @@ export interface Group {
   readonly rows: readonly number[]
 }
 
+const averaged = 'averaged ROWS with others of the same time'
+const rareShare = 0.01
+
 /** The rows of a table on their way to series. It counts the repairs, for a fit and for the new rows of a model alike. */
 export class SeriesRows {
   readonly time: TimeColumn
@@ -37,6 +41,8 @@ export class SeriesRows {
   readonly #duplicates: SeriesColumns['duplicates']
   readonly #notes: string[] = []
   readonly #repairs = new Map<string, { count: number; readonly time: number; readonly series: string }>()
+  /** The rows that share their step with another value. */
+  #mixedRows = 0
   #dates: readonly number[] | undefined
   #lastDay: ReturnType<typeof lastDayOf> | undefined
 
@@ -84,11 +90,21 @@ export class SeriesRows {
     return groupBy(rows, (row) => slotOf(grid, times[row])).map((same) => {
       const slot = slotOf(grid, times[same[0]])
       const valued = same.filter((row) => this.hasValue(row))
-      if (!this.#duplicates) for (const row of same.slice(1)) this.repair('averaged ROWS with others of the same time', times[row])
+      if (!this.#duplicates) for (const row of same.slice(1)) this.repair(averaged, times[row])
+      if (valued.some((row) => this.#targets[row] !== this.#targets[valued[0]])) this.#mixedRows += valued.length - 1
       const isSum = this.#duplicates === 'sum' && valued.length > 0
       const value = sumAt(this.#targets, valued) / (isSum ? this.#coveredShare(grid, slot) : valued.length)
       return { slot, value, known: this.#channels.map((channel) => meanAt(channel, same)) }
     })
+  }
+
+  /** The problem if rows share their steps, and the user has not said what they mean. A change of the clocks repeats only a few times. */
+  doubtAboutDuplicates(): string | undefined {
+    const { count = 0, time = 0 } = this.#repairs.get(averaged) ?? {}
+    if (count === 0 || this.#mixedRows <= Math.max(1, rareShare * this.time.values.length)) return undefined
+    const got = `${counted(count, 'more row')}, for example at ${cellText(this.time, time)}`
+    const fix = 'separate several series with --by COLUMN, or combine the rows with --duplicates sum or mean'
+    return faultText('series: several rows have the same time', 'one for each step', got, fix)
   }
 
   /** Counts one row for a note, in which `ROWS` stands for their number. */

@@ -4,7 +4,7 @@ import { faultText } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { daysOfDate } from '../../data/dates/date-text.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
-import { CellFormats, noteOrder } from '../../data/preprocessing/cell-formats.ts'
+import { CellFormats } from '../../data/preprocessing/cell-formats.ts'
 import { checkedCells, type ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { datasetOfBlock, namedColumns } from '../../data/preprocessing/column-block.ts'
 import { columnPlaces, looseName } from '../../data/preprocessing/column-places.ts'
@@ -17,6 +17,7 @@ import { SeriesRows } from '../../data/series/series-rows.ts'
 import { textAt, type Timeline } from '../../data/series/timeline.ts'
 import type { SeriesInputs } from '../../nn/inference/answerer.ts'
 import type { Setup } from './setup.ts'
+import { withZeros } from '../../data/preprocessing/lost-digits.ts'
 
 /** Whether the table has numbers as times. Dates such as 20240131 count as text. */
 export const hasNumberTimes = ({ unit, format }: Timeline): boolean => unit === 'number' || format?.code !== undefined
@@ -42,7 +43,7 @@ export function seriesInputs(setup: Setup, first: Series): SeriesInputs {
       const block = readColumns(lists, measures, { dtype: 'float64', notes: { say, lacks, checked() {} }, formats })
       const missing = [...missingTexts([measures.columns[0]]), ...(formats.given.missingValues ?? [])]
       const texts = labels.map((name, at) => textColumn(name, cellsOf(at), at < by.length && setup.areKeysExact ? [''] : missing))
-      texts[by.length] = withOrder(texts[by.length], setup, formats, notes)
+      texts[by.length] = withOrder(texts[by.length], setup, formats)
       const byColumn = new Float64Array(cells.length)
       for (const [at, values] of [...texts.map((column) => column.values), block.byColumn].entries()) byColumn.set(values, at * rows.length)
       return datasetOfBlock({ ...block, columns: [...texts, ...block.columns], byColumn }, like)
@@ -67,10 +68,9 @@ function textColumn(name: string, cells: readonly unknown[], missing: readonly s
 }
 
 /** The times stay texts, because their zone matters. `date` says whether the day or the month comes first in them. */
-function withOrder(column: Column, { dates }: Setup, { given }: CellFormats, notes: ReadingNotes): Column {
+function withOrder(column: Column, { dates }: Setup, { given }: CellFormats): Column {
   const trained: ColumnInfo = { name: column.name, date: dates ?? 'year' }
   const { date = 'year' } = new CellFormats(given).of(0, trained, column.words!)
-  if (!given.dates) noteOrder(trained, date, notes)
   return { ...column, date }
 }
 
@@ -125,7 +125,7 @@ function targetsOf(dataset: Dataset, { target, targetFormat, knownColumns }: Set
 /** If either side has numbers instead of text, a key is the saved one with the same value, such as 7 for `7.0`. */
 function savedKeyFinder(column: ColumnInfo, saved: readonly string[], { textKeys }: Setup): (text: string) => string {
   const hadText = textKeys.some((name) => looseName(name) === looseName(column.name))
-  if (column.words && hadText) return (text) => text
   const [exact, byValue] = [new Set(saved), new Map(saved.filter(isNumber).map((key) => [Number(key), key]))]
+  if (column.words && hadText) return (text) => [withZeros(text, saved, (key) => exact.has(key))].find((key) => exact.has(key)) ?? text
   return (text) => (exact.has(text) || !isNumber(text) ? text : (byValue.get(Number(text)) ?? text))
 }

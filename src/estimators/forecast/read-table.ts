@@ -18,6 +18,7 @@ import { lastPositionAt, seasonsOf, stepDays, stepText, textAt, type Timeline, t
 import type { ForecastOptions } from './forecast-options.ts'
 import type { Frame } from './past.ts'
 import type { Reading } from './setup.ts'
+import { rulesOfFit } from '../workflow/fit-state.ts'
 
 export interface SeriesTable {
   readonly series: readonly Series[]
@@ -31,7 +32,8 @@ export async function readTable(table: Dataset, options: ForecastOptions): Promi
   const ofColumns: string[] = []
   const reading = readingOf(table, options, ofColumns)
   const { knownColumns, gaps } = reading
-  const { timeline, series, notes } = regularSeries(table, { ...options, gaps }, knownColumns)
+  const onDoubt = rulesOfFit(options.resume).isLenient ? () => {} : undefined
+  const { timeline, series, notes } = regularSeries(table, { ...options, gaps, onDoubt }, knownColumns)
   const frame = {
     ...reading,
     timeline,

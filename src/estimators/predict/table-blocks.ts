@@ -24,7 +24,7 @@ import { readForModel } from './read-libsvm.ts'
 import type { RowOptions } from './row-blocks.ts'
 import { blockRowsFor, type FileContext } from './file-reading.ts'
 import type { ColumnInputs, NumberInputs } from '../../nn/inference/answerer.ts'
-import { isDated, orderOfNew, noteOrder, noteUtc } from '../../data/preprocessing/cell-formats.ts'
+import { isDated, orderOfNew, noteUtc } from '../../data/preprocessing/cell-formats.ts'
 import { usedColumns } from '../../data/preprocessing/column-block.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { haveOtherRules, isLocal, plainOrder, withRules } from '../../data/dates/date-order.ts'
@@ -225,14 +225,14 @@ async function columnOptions(
   const words = features.map((column) => column?.words ?? null)
   const dated = features.filter(isDated)
   const orders = await dateOrders(path, options, columnsOf(isDated), dated, notes)
-  if (!options.dates) for (const [at, column] of dated.entries()) noteOrder(column!, orders[at], notes)
   return {
     markers: markersOf(like),
-    numberColumns: columnsOf((column) => column !== undefined && !column.words && !column.date),
-    categorical: columnsOf((column) => column?.words !== undefined),
+    numberColumns: columnsOf((column) => column !== undefined && !column.words && !column.date && !column.unit),
+    // The model checks the unit of each text.
+    categorical: columnsOf((column) => (column?.words ?? column?.unit) !== undefined),
     // Without names, columns are matched by position, so none may be ignored.
     ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),
-    numeric: columnsOf((column) => column?.isAmount === true),
+    numeric: columnsOf((column) => column?.isAmount === true && !column.unit),
     dates: features.map((column) => orders[dated.indexOf(column)] ?? column?.date ?? null),
     // Without names and preprocessing, the model sees only the code of a category, so the codes must be those of training.
     ...(used || isNamed || words.every((each) => each === null) ? {} : { categories: words }),

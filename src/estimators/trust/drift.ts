@@ -108,7 +108,7 @@ export class DriftCheck implements RowCheck<DriftCounts> {
    */
   warnings(subject: 'new' | 'held-out' = 'new'): Warning[] {
     const found = this.#tallies.flatMap(
-      (tally) => farOutside(tally, this.#sampled) ?? shifted(tally, this.#sampled, this.#profile.rows) ?? [],
+      (tally) => largerOf(farOutside(tally, this.#sampled), shifted(tally, this.#sampled, this.#profile.rows)) ?? [],
     )
     const [worst, ...others] = found.sort((a, b) => b.size - a.size)
     if (!worst) return []
@@ -183,6 +183,8 @@ function countWords({ column, bins }: Tally, codes: Float64Array, words: readonl
 
 /** How much a column differs, and the words for it. */
 type Difference = { readonly label: string; readonly size: number; readonly text: string } | undefined
+
+const largerOf = (a: Difference, b: Difference): Difference => (a && b ? (b.size > a.size ? b : a) : (a ?? b))
 
 function farOutside({ column, bins, far, farthest }: Tally, sampled: number): Difference {
   const share = far / sumOf(bins)

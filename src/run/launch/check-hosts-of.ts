@@ -65,7 +65,10 @@ export async function askHosts(
     if (answer && 'problem' in answer) warn(answer.problem)
     else if (answer && Number(slots) > answer.cores && Number(slots) < firstUserPort) {
       const fix = slots === sshPort ? portFix : `write ${name}:${answer.cores}, so that its workers do not take turns`
-      warn(`hosts: ${name} has ${slots} slots, but only ${counted(answer.cores, 'core')} (${fix})`)
+      const text = `hosts: ${name} has ${slots} slots, but only ${counted(answer.cores, 'core')}`
+      if (slots === sshPort && givenWorkers(options) === undefined)
+        throw new ConfigError(`${text} (${fix}; to start so many workers, add --workers)`, { option: 'hosts' })
+      warn(`${text} (${fix})`)
     }
   }
   return answers

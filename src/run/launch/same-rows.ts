@@ -37,8 +37,10 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
 }
 
 /** A command repeats the reading of its first part, but a script reads its rows itself. */
-export function readingAdvice({ keepsTypes, dates }: RowRules): string {
-  const options = Object.entries({ ...(!keepsTypes && { guessTypes: true }), ...dates }).map(([name, value]) => `${name}: ${value}`)
+export function readingAdvice({ keepsTypes, dates, isLenient }: RowRules): string {
+  const options = Object.entries({ ...(!keepsTypes && { guessTypes: true }), ...dates, ...(isLenient && { lenient: true }) }).map(
+    ([name, value]) => `${name}: ${value}`,
+  )
   return options.length === 0 ? '' : `; its rows may need the reader options ${options.join(', ')}`
 }
 

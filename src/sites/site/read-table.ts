@@ -49,7 +49,15 @@ async function withTable<Result>(
   // A century that depends on the rows could differ between sites and between exports.
   const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full', firstYear: usualFirstYear, findsMonths: false }
   const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
-  const table = tableOf(await readFile(path, { ...full, ...guessing, ...options, target: 'none' } as object))
+  const table = tableOf(
+    await readFile(path, {
+      ...full,
+      ...('lenient' in reader.options && { lenient: true }),
+      ...guessing,
+      ...options,
+      target: 'none',
+    } as object),
+  )
   requireUsualCentury(table)
   if (table.isNamed) return await use(table, path)
   throw new DataError(shownText(`sites: ${shownAddress(file)} has no header — expected the names of the columns in its first line`))

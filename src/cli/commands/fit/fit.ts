@@ -19,6 +19,7 @@ import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-fla
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 import { addDeviceFlags } from '../../options/device-flags.ts'
 import { present } from '../../../base/present.ts'
+import { isPretrained } from '../../../engine/records/find-model.ts'
 
 /** From a tenth of a second to a week. */
 const minutes = numberIn({ min: 0.001, max: 10_080 })
@@ -123,8 +124,8 @@ export const addFit: AddCommand = (program, context) => {
           `fit: there are two tables — expected one, got ${data} and --data ${parsed.data} (put a pattern in quotes to read several files)`,
         )
       if (data !== undefined) command.setOptionValueWithSource('data', data, 'cli')
-      const given = await withResumeFlag(command.opts<FitFlags>(), [fitStateFile])
-      if (given.resumeOrStart && (await (await import('./run-fit.ts')).showFinishedFit(given, context.output))) return
+      const given = await flagsToRun(command, context.output)
+      if (given === undefined) return
       const isAtSites = (given.group ?? (given.resume && (readFitState(given.resume)?.flags as FitFlags | undefined)?.group)) !== undefined
       if (isAtSites) return await fitGroup(flagsOf(given, command), command, context)
       refuseEpsilon(given)
@@ -168,6 +169,23 @@ export function addGroupFitFlags(demo: Command, fit: Command): Command {
   return demo
 }
 
+/** Applies `--resume-or-start`. Returns undefined after it has shown a fit that needs no repetition. */
+async function flagsToRun(command: Command, output: CommandContext['output']): Promise<FitFlags | undefined> {
+  const given = await withResumeFlag(command.opts<FitFlags>(), [fitStateFile])
+  if (!given.resumeOrStart || !hasFinished(given.out!)) return given
+  const { resume: _, ...anew } = given
+  const { showFinishedFit } = await import('./finished-fit.ts')
+  const free = [...freeFlags.filter((name) => name !== 'refit'), 'resumeOrStart', 'out', 'force']
+  // Only the quickest estimators write no record, so they are fitted again.
+  return (await showFinishedFit(flagsOf(anew as FitFlags, command), free, output)) ? undefined : ({ ...anew, force: true } as FitFlags)
+}
+
+const hasFinished = (dir: string): boolean =>
+  existsSync(join(dir, 'model.safetensors')) && !existsSync(join(dir, fitStateFile)) && !isPretrained(dir)
+
+/** The flags that may change when a fit resumes. */
+const freeFlags = ['resume', 'save', 'refit', 'json', 'device', ...ofRun.map(({ name }) => name).filter((name) => name !== 'seed')]
+
 /** The flags of a new fit, or those of the fit to resume. On resuming, only flags for the workers and the output may change. */
 function flagsOf(flags: FitFlags, command: Command): FitFlags {
   const { resume } = flags
@@ -179,8 +197,7 @@ function flagsOf(flags: FitFlags, command: Command): FitFlags {
   }
   const saved = savedFlags(resume)
   const typed = Object.entries(portable(flags)).filter(([name]) => command.getOptionValueSource(name) === 'cli')
-  const free = ['resume', 'save', 'refit', 'json', 'device', ...ofRun.map(({ name }) => name).filter((name) => name !== 'seed')]
-  if (flags.resumeOrStart) free.push('resumeOrStart', 'out')
+  const free = flags.resumeOrStart ? [...freeFlags, 'resumeOrStart', 'out'] : freeFlags
   const changed = typed.find(([name, value]) => !free.includes(name) && JSON.stringify(value) !== JSON.stringify(saved[name]))
   if (changed)
     throw new ConfigError(

@@ -1,11 +1,9 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { AbortError, ConfigError, errorFromJSON, errorToJSON, TuttiError } from '../../../base/errors.ts'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { lazyOf } from '../../../data/disk/lazy-tensor.ts'
 import type { MetricId } from '../../../estimators/automl/search-metrics.ts'
 import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
-import { fitStateFile, hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
+import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
 import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
 import { runWorkflow } from '../../../estimators/workflow/run-workflow.ts'
 import type { Fitted, WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
@@ -25,7 +23,6 @@ import { loadForFit } from './fit-data.ts'
 import { FitDisplay } from './fit-display.ts'
 import { asksForSearch, type FitFlags, portable, shared, workflowTask } from './fit-flags.ts'
 import { printFit } from './fit-report.ts'
-import { isPretrained } from '../../../engine/records/find-model.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { withHostWorkers } from '../../../estimators/automl/search-models.ts'
 import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
@@ -75,20 +72,6 @@ export function reportFit(fit: Fitted, flags: FitFlags, dir: string, output: Out
   }
   FittedFile.requireSaved(copy ? [file, copy] : [file])
   if (fit.failure !== undefined) throw afterScoring(fit.failure, file.path, fit.modelRows)
-}
-
-/** Prints the model of a finished fit in `--out`, and writes a missing file of `--save`. Returns false if there is no such fit. */
-export async function showFinishedFit({ out: dir = '', save }: FitFlags, output: Output): Promise<boolean> {
-  const model = join(dir, 'model.safetensors')
-  if (!existsSync(model) || existsSync(join(dir, fitStateFile)) || isPretrained(dir)) return false
-  if (save !== undefined && !existsSync(save)) {
-    const { load } = await import('../../../estimators/load.ts')
-    const finished = await load<'estimator'>(model)
-    finished.save(save)
-  }
-  output.note(`the fit in ${dir} has finished: nothing was left to do (for a new fit, choose another --out)`)
-  output.result({ status: 'done', model, dir }, () => `model     ${model}`)
-  return true
 }
 
 /** Converts the flags to options of the workflow. @throws {ConfigError} for an unknown estimator */

@@ -16,7 +16,7 @@ import { onlyInFolders } from '../../../data/readers/folder-columns.ts'
 import { findReader } from '../../../data/readers/find-reader.ts'
 import { pick } from '../../../engine/records/pick.ts'
 import { headerOf } from '../../../estimators/predict/kept-columns.ts'
-import { fitStateFile } from '../../../estimators/workflow/fit-state.ts'
+import { fitStateFile, rulesOfFit } from '../../../estimators/workflow/fit-state.ts'
 import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
 import { withTableFlags, withTableFlagsIn } from '../../options/table-flags.ts'
 import type { Output } from '../../terminal/output.ts'
@@ -50,7 +50,7 @@ export async function fitSeries(flags: FitFlags, command: Command, context: Comm
   await checkHostsOf(spreadOf(settings))
   using clock = showStages(context)
   clock.enter('read')
-  const table = await readSeries(flags.data, options, settings, output)
+  const table = await readSeries(flags, settings, output)
 
   using stop = interrupts().listen()
   using progress = lateProgress(output, { title: 'forecast', unit: 'fits' })
@@ -91,9 +91,10 @@ function optionsOf(flags: FitFlags, settings: RunSettings): ForecastOptions {
 }
 
 /** Reads the columns of `--by`, and times in the names of folders, as exact text. */
-async function readSeries(source: string, { by = [], time }: ForecastOptions, given: RunSettings, output: Output): Promise<Dataset> {
-  const { query: _, ...settings } = given
-  const path = await pathOfTable(source, given, output)
+export async function readSeries(flags: FitFlags, given: RunSettings, output: Output): Promise<Dataset> {
+  const { by = [], time } = optionsOf(flags, given)
+  const { query: _, ...settings } = { ...given, rowRules: rulesOfFit(flags.resume) }
+  const path = await pathOfTable(flags.data, given, output)
   const needsHeader = by.length > 0 || onlyInFolders(path, [], time.split(',')).length > 0
   // If the header cannot be read, the reader below says why.
   const header = needsHeader ? await headerOf(path, pick(settings, 'sheet', 'headerRow', 'encoding')).catch(() => []) : []

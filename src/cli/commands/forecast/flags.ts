@@ -23,7 +23,7 @@ export function addSeriesFlags(command: Command): Command {
     .option('--step <length>', "length of a step, such as hour, day, week, month or '15 minutes' (default: detected)")
     .option(
       '--duplicates <mean|sum>',
-      'how rows of the same step and series are combined (default: mean)',
+      'how rows of the same step and series are combined; needed if many have different values',
       argument(parseOneOf(['mean', 'sum'])),
     )
     .option(

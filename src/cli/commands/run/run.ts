@@ -141,7 +141,9 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   using stop = interrupts()
   const api = await apiLayer()
   const settings = await gatherSettings(flags, output)
-  if (flags.resumeOrStart && readSummary(flags.out!)?.status === 'done' && hasSettings(flags.out!, settings)) {
+  // A table may have changed, which resuming checks.
+  const checksRows = settings.data !== undefined && settings.group === undefined && flags.resume !== undefined
+  if (flags.resumeOrStart && !checksRows && readSummary(flags.out!)?.status === 'done' && hasSettings(flags.out!, settings)) {
     output.note(`the run in ${flags.out} has finished: nothing was left to do`)
     return printRun(readRun(flags.out!), flags.out!, output)
   }

@@ -17,6 +17,7 @@ import { chooseDerived } from './derived-features.ts'
 import type { Sample } from './first-rows.ts'
 import type { StreamColumn, StreamTable } from './stream-table.ts'
 import { personKindOf } from '../../../data/preprocessing/persons.ts'
+import { requireCertain } from '../../../data/assumption.ts'
 
 /** Integer targets are classes if they have at most this many values. Among few rows, they must also be at most this large. */
 const mostGuessedClasses = 20
@@ -48,6 +49,7 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
     { area: 'stream', path: source, width, names, rows, point, types: csv?.types, lineOf: (row) => sample.skipLines + row + 1 },
     { ...options, ...(isLastNested && { target: lastPlain }), task, ignore: [...(options.ignore ?? []), ...nested] },
   )
+  requireCertain([...sample.assumed, ...found.assumed], options)
   const notes = [...sample.assumed, ...found.assumed].map(({ text }) => text)
   for (const field of nested) notes.push(`${nameOfColumn(names, field)} has lists or objects: it is left out`)
   const marksOf = (field: number): readonly string[] | undefined => {
@@ -65,7 +67,15 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
     if (note !== '') notes.push(`${nameOfColumn(names, field)} ${note}`)
     const type = order ? { date: order } : isText ? { words: [] } : point === ',' ? ({ decimal: point } as const) : {}
     const missing = marksOf(field)
-    return { field, name: unique[field]!, ...type, ...(found.amounts.has(field) && { isAmount: true }), ...(missing && { missing }) }
+    const unit = found.units.get(field)
+    return {
+      field,
+      name: unique[field]!,
+      ...type,
+      ...(found.amounts.has(field) && { isAmount: true }),
+      ...(unit && { unit }),
+      ...(missing && { missing }),
+    }
   }
   const isId = ({ field, name, words, date }: StreamColumn): boolean => {
     const texts = presentIn(field)

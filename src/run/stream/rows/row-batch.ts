@@ -51,8 +51,8 @@ class ColumnReader {
       const text = textOfCell(cell)?.trim()
       if (text === undefined) return undefined
       if (this.#missing.has(text)) return Number.NaN
-      const { date, isAmount, decimal = '.' } = this.column
-      value = date ? Number.NaN : (isAmount ? amountOf : numberOf)(text, decimal)
+      const { date, unit, isAmount, decimal = '.' } = this.column
+      value = date || unit ? Number.NaN : (isAmount ? amountOf : numberOf)(text, decimal)
       if (Number.isNaN(value)) value = meaningOf(text, this.column)
     }
     return Math.abs(value) <= largest ? value : undefined
