@@ -1,10 +1,9 @@
 /** Callbacks of the user may return a promise, or any object with `then`. A query of Prisma or Knex starts only when `then` is called. */
 import { errorToJSON } from './errors.ts'
+import { warn } from './warn.ts'
 
 /** The longest wait for unfinished callbacks after an abort, or for the next listener to finish, in ms. */
 const graceMs = 2000
-
-const warn = (text: string): void => process.emitWarning(`callback: ${text}`, 'TuttiWarning')
 
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
@@ -58,7 +57,7 @@ export class Listeners {
     this.#hasGivenUp = this.#pending.size > 0
     if (this.#hasGivenUp && !signal?.aborted)
       warn(
-        `a promise is still pending after ${graceMs / 1000} s, so the call continues without it (await it yourself, or do not return it)`,
+        `callback: a promise is still pending after ${graceMs / 1000} s, so the call continues without it (await it yourself, or do not return it)`,
       )
   }
 
@@ -69,7 +68,8 @@ export class Listeners {
   }
 
   #fail(error: unknown): void {
-    if (this.#hasGivenUp && !this.#failure) warn(`a promise failed after the call had stopped waiting — ${errorToJSON(error).message}`)
+    if (this.#hasGivenUp && !this.#failure)
+      warn(`callback: a promise failed after the call had stopped waiting — ${errorToJSON(error).message}`)
     this.#failure ??= { error }
     this.#onFailure?.()
   }

@@ -169,3 +169,8 @@ export function errorToJSON(thrown: unknown, rank?: number): ErrorJSON {
   const where = rank === undefined ? '' : `rank ${rank}: `
   return { code: 'RANK_FAILED', message: `${where}${message}`, details: { rank, stack } }
 }
+
+/** A copy of an error with another message. The error itself becomes its cause. */
+export function reworded(error: TuttiError, message: string, details = error.details): TuttiError {
+  return Object.defineProperty(errorFromJSON({ code: error.code, message, details }), 'cause', { value: error })
+}

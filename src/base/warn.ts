@@ -1,4 +1,9 @@
-/** A warning belongs to a call or to a model, which says each text once. The next call or model says it again. */
+/**
+ * The only way to warn. A warning gives information, or says what tutti has repaired. If an input has two readings, throw an error that
+ * names the option that decides, because a warning would leave a wrong result.
+ *
+ * A warning belongs to a call or to a model, which says each text once. The next call or model says it again.
+ */
 
 /** A text may quote a value, so a model that serves for months would otherwise collect texts without end. */
 const maxTextsPerOwner = 1000
@@ -20,6 +25,11 @@ function remember(owner: object, text: string): boolean {
 /** Warns the user, for example that a score is undefined for some rows. Within a {@link warningScope}, each text is emitted once. */
 export function warn(text: string): void {
   if (trials === 0 && (scopes.size === 0 || remember(scopes, text))) process.emitWarning(text, 'TuttiWarning')
+}
+
+/** Warns of something that would be lost, and hands it to the listeners as fields of the warning. No scope holds it back. */
+export function warnOfLoss(text: string, lost: object): void {
+  process.emitWarning(Object.assign(new Error(text), { name: 'TuttiWarning', ...lost }))
 }
 
 /** Tells the user of something that is no problem, such as a transfer. It travels like a warning, so it also arrives from other threads. */

@@ -25,6 +25,7 @@ import { drawCoalitions, groupShapley } from './group-shapley.ts'
 import { describeWorkload, runWhole, trainSpec } from './workloads/run.ts'
 import { scoreRun, testRowsOf } from './workloads/score-run.ts'
 import type { AnyWorkload, StatisticWorkload, WorkloadOptions } from './workloads/workload.ts'
+import { warn } from '../base/warn.ts'
 
 /** A finished run, and everything that is needed to repeat it. */
 interface Repeatable {
@@ -184,9 +185,8 @@ async function rowsOfWorkers({ record: { config, ranks, summary }, workload, opt
     refuse('the record does not show which rows each worker saw (train with --partition contiguous)')
   const mayTakeOver = job.program.store?.turns?.anyPart === true
   if (mayTakeOver)
-    process.emitWarning(
+    warn(
       'explain: a faster worker may have taken batches of others, so each is credited with its planned rows (for fixed rows, train with --partition contiguous)',
-      'TuttiWarning',
     )
   const parts = ranks.map(({ rank, steps }) => rowsSeen(job, { rank, worldSize: config.workers }, mayTakeOver ? summary.steps : steps))
   return { parts, isShared: true }

@@ -3,8 +3,9 @@ import type { DriverFolder, Work } from '../../engine/records/driver-folder.ts'
 import { anySteps } from '../../engine/records/record.ts'
 import { readConfig, readMetrics } from '../../engine/records/run-folder.ts'
 import type { Output } from '../terminal/output.ts'
-import { createProgress, type Progress } from '../terminal/progress.ts'
+import { createProgress } from '../terminal/progress.ts'
 import type { RunState } from './run-state.ts'
+import type { Progress } from '../../workflows/caller.ts'
 
 /** The time between two lines of progress without a terminal, in ms. */
 const lineEveryMs = 30_000

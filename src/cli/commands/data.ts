@@ -5,13 +5,14 @@ import type { Dataset, DatasetId } from '../../data/index.ts'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import type { AddCommand, CommandContext } from '../terminal/context.ts'
-import { readFeatures } from '../files/load-data.ts'
-import { showLoading } from '../files/show-loading.ts'
+import { readFeatures } from '../../workflows/read/load-data.ts'
+import { showLoading } from '../../workflows/read/show-loading.ts'
 import { listDatasets } from '../files/dataset-list.ts'
 import { formatCount } from '../../base/text/format.ts'
 import { pathArgument } from '../files/declared-paths.ts'
-import { addOptions, type ReadingSettings, readingOptions, refuseForListed } from '../options/run-options.ts'
+import { addOptions, readingOptions } from '../options/run-options.ts'
 import { formatFacts, formatTable } from '../terminal/table.ts'
+import { type ReadingSettings, refuseForListed } from '../../workflows/read/reading-settings.ts'
 
 /** `tutti data list | show ID|FILE | fetch ID` lists, describes and downloads datasets. `show` also describes the user's files. */
 export const addData: AddCommand = (program, context) => {
@@ -101,7 +102,8 @@ async function readAllRows(path: string, flags: ShowFlags, output: CommandContex
 
 async function showFile(path: string, flags: ShowFlags, { output }: CommandContext): Promise<void> {
   const { widthOf } = await import('../../data/sparse.ts')
-  const { assumptions, columnFacts, formatColumns, leftOut } = await columnLayer()
+  const { columnFacts, formatColumns } = await columnLayer()
+  const { assumptions, leftOut } = await import('../../workflows/read/column-notes.ts')
   const dataset = await readAllRows(path, flags, output)
   const { rows, features } = dataset
   const isTable = features.shape.length === 2 && features.dtype !== 'int32' && dataset.vocabulary === undefined

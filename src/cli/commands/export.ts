@@ -6,7 +6,7 @@ import type { TensorNaming } from '../../nn/tensor-names.ts'
 import type { FolderExport } from '../../nn/pretrained/export/export-folder.ts'
 import { stateDictWarnings } from '../../nn/state-dict.ts'
 import { warn } from '../../base/warn.ts'
-import { showLoading } from '../files/show-loading.ts'
+import { showLoading } from '../../workflows/read/show-loading.ts'
 import type { Output } from '../terminal/output.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
@@ -14,7 +14,7 @@ import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { pathArgument, pathOption } from '../files/declared-paths.ts'
 import { findModelFile, isPretrained } from '../../engine/records/find-model.ts'
-import { openPretrained } from '../files/pretrained-model.ts'
+import { openPretrained } from '../../workflows/read/pretrained-model.ts'
 
 interface ExportOptions {
   readonly output: string

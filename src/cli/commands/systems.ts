@@ -3,9 +3,9 @@ import { pathArgument } from '../files/declared-paths.ts'
 import { statementText } from '../../experiments/claim-text.ts'
 import type { AnySystem, OptionSpec } from '../../systems/define.ts'
 import type { AddCommand } from '../terminal/context.ts'
-import { kebabCase } from '../terminal/parse.ts'
 import { type Column, formatFacts, formatTable, wrapText } from '../terminal/table.ts'
 import { systemNamed } from '../options/user-system.ts'
+import { kebabCase } from '../../workflows/flags.ts'
 
 /** `tutti systems [id]` lists the systems, or describes one. */
 export const addSystems: AddCommand = (program, { output }) => {

@@ -3,7 +3,8 @@ import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { fromRecords } from '../../data/convert/from-records.ts'
 import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
 import { sparseFeatures } from '../../data/sparse.ts'
-import { assumptions, classesAlike, columnFacts, columnsAlike, leftOut, numbersAsClasses } from './column-facts.ts'
+import { columnFacts } from './column-facts.ts'
+import { assumptions, classesAlike, columnsAlike, leftOut, numbersAsClasses } from '../../workflows/read/column-notes.ts'
 
 test('columnFacts counts the zeros of sparse rows', () => {
   const rows = { starts: Int32Array.of(0, 2, 3), columns: Int32Array.of(0, 1, 1), values: Float32Array.of(4, 1, 3) }

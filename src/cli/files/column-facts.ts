@@ -2,17 +2,10 @@ import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { isSparse, sparseOf } from '../../data/sparse.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
-import { type ColumnKind, idColumns, columnKinds } from '../../data/preprocessing/column-kinds.ts'
-import { alikeClasses } from '../../data/readers/alike-classes.ts'
-import { groupBy } from '../../base/group-by.ts'
-import { looseName } from '../../data/preprocessing/column-places.ts'
+import { type ColumnKind, columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { formatCount } from '../../base/text/format.ts'
-import { type ColumnInfo, isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
+import { type ColumnInfo, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { formatTable } from '../terminal/table.ts'
-import { withTableFlags } from '../options/table-flags.ts'
-import { hidesRowsOf } from '../../data/preprocessing/private-values.ts'
-import { personColumns } from '../../data/preprocessing/persons.ts'
-import { usualRowRules } from '../../data/row-rules.ts'
 
 /** A summary of one column of a table. */
 export interface ColumnFacts {
@@ -93,50 +86,6 @@ function wordFacts(words: readonly string[], counts: Int32Array): Pick<ColumnFac
   return { words: codes.length, frequent: codes.slice(0, shownWords).map((code) => [words[code]!, counts[code]!]) }
 }
 
-/** The assumptions of a reader, with flags instead of library options. {@link leftOut} reports ID columns separately. */
-export function assumptions({ assumed = [] }: Dataset): string[] {
-  return assumed
-    .filter(({ kind }) => kind !== 'id')
-    .map(({ text }) =>
-      withTableFlags(text).replace('; header: false reads it as a row', ' (if it is a row, put a line of column names above it)'),
-    )
-}
-
-const manyRows = 100_000
-
-/** The note about the ID columns, which are not used as features. It names the flags that keep them. */
-export function leftOut(names: readonly string[], dataset: Dataset): string[] {
-  if (names.length === 0) return []
-  const ids = tableOf(dataset).columns.filter(({ name }) => names.includes(name))
-  const flags = [...new Set(ids.map(({ words }) => (words ? '--categorical or --text' : '--numeric')))].join(' or ')
-  const reason = names.length === 1 ? 'a feature, because it only identifies' : 'features, because they only identify'
-  const ignore = dataset.rows > manyRows ? '; --ignore saves the time and memory of reading it' : ''
-  return [`not used as ${reason} the rows: ${names.map(namesInFile(dataset)).join(', ')} (${flags} keeps such a column${ignore})`]
-}
-
-/** The note about the columns that the automatic preprocessing drops. @param kept - The positions of ids that are used anyway */
-export function droppedIds(dataset: Dataset, kept: readonly number[] = [], rules = usualRowRules): string[] {
-  const table = tableOf(dataset)
-  const ids = idColumns(table, kept)
-  const persons = hidesRowsOf(table, rules) ? personColumns(table).filter((at) => !kept.includes(at)) : []
-  const names = persons.map((at) => table.columns[at]!.name).filter((name) => !ids.includes(name))
-  const ofPersons = `not learned, so that the model names no persons: ${names.map(namesInFile(dataset)).join(', ')} (this may cost accuracy; --categorical keeps such a column)`
-  return [...leftOut(ids, dataset), ...(names.length > 0 ? [ofPersons] : [])]
-}
-
-/** The note about classes that seem to mean the same, unless the reader has already made it. */
-export function classesAlike({ classes, assumed = [] }: Dataset): string[] {
-  return alikeClasses(classes).filter((note) => !assumed.some(({ text }) => text === note))
-}
-
-/** The note about columns whose names differ only in case, as when the parts of a JSON table spell a key differently. */
-export function columnsAlike({ featureNames = [] }: Dataset): string[] {
-  // Single letters, such as t and T, usually mean different things.
-  const names = [...new Set(featureNames)].filter((name) => name.length > 1)
-  const alike = groupBy(names, looseName).find(({ length }) => length > 1)
-  return alike ? [`'${alike[0]}' and '${alike[1]}' are separate columns (if they mean the same, use one spelling in all rows)`] : []
-}
-
 /** Formats the columns of a dataset as a table. */
 export function formatColumns(columns: readonly ColumnFacts[], dataset: Dataset): string {
   const shown = columns.length > shownColumns ? [...columns.slice(0, shownColumns - 1), columns.at(-1)!] : columns
@@ -171,16 +120,4 @@ function valuesText({ period, range, words, frequent = [] }: ColumnFacts, rows: 
 function cut(text: string): string {
   const plain = text.replaceAll(/\s+/g, ' ')
   return plain.length > 30 ? `${plain.slice(0, 29)}…` : plain
-}
-
-/** With more numeric classes than this, the user may have meant regression, and gets a note. */
-const mostExpected = 10
-
-/** Warns if many numbers in the target are treated as classes, unless `--task` was given. */
-export function numbersAsClasses(
-  { features, classes = [], targetName = 'the target' }: Dataset,
-  task: 'classes' | 'values' | undefined,
-): string[] {
-  if (task !== undefined || features.shape.length > 2 || classes.length <= mostExpected || !classes.every(isNumber)) return []
-  return [`the ${classes.length} numbers of ${targetName} are learned as classes (--task values learns them as numbers)`]
 }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { isPretrained } from '../../engine/records/find-model.ts'
 import { CheckpointError, ConfigError } from '../../base/errors.ts'
 import { hasForeignConfig, readConfig, readSummary } from '../../engine/records/run-folder.ts'
-import { fitStateFile, hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
+import { fitStateFile, hasCheckpoint } from '../../workflows/fit/fit-state.ts'
 import { requireUnlocked } from '../../engine/records/folder-lock.ts'
 import { withoutLogin } from '../../fabric/broker/broker-url.ts'
 

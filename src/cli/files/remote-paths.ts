@@ -4,8 +4,8 @@ import { remoteKind, remoteName } from '../../data/remote/remote-source.ts'
 import type { RemoteFolder } from '../../engine/records/remote-folder.ts'
 import type { Output } from '../terminal/output.ts'
 import { type DeclaredPath, declaredPaths, givenPaths, ofKind, textsOf } from './declared-paths.ts'
-import { localPath, withSecretsAside } from './local-copies.ts'
-import { showLoading } from './show-loading.ts'
+import { localPath, withSecretsAside } from '../../workflows/read/local-copies.ts'
+import { showLoading } from '../../workflows/read/show-loading.ts'
 
 /** The files that are needed of a remote folder. */
 const neededFiles = {

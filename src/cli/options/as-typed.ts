@@ -1,8 +1,6 @@
-import { TuttiError } from '../../base/errors.ts'
-import { reworded } from '../terminal/failure.ts'
-import { flagOf, otherFlags } from '../terminal/output.ts'
-import { kebabCase } from '../terminal/parse.ts'
+import { reworded, TuttiError } from '../../base/errors.ts'
 import { runOptions } from './run-options.ts'
+import { flagOf, kebabCase, otherFlags } from '../../workflows/flags.ts'
 
 const flags = new Set([...runOptions.map(({ name }) => name), ...otherFlags.keys()])
 

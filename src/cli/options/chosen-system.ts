@@ -5,7 +5,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import type { Output } from '../terminal/output.ts'
-import { showLongWork } from '../terminal/progress.ts'
+import { showLongWork } from '../../workflows/caller.ts'
 
 /** Undefined means `--data`, which always trains a network. @throws {ConfigError} if the workload is not a network */
 export function requirePlannable(workload: AnyWorkload | undefined): asserts workload is DeepWorkload | undefined {

@@ -5,15 +5,8 @@ import { compareSpec } from '../../run/options/option-table.ts'
 import { parseBytes, parseCount, parseListOf, parseOneOf, parseSetting, parseSize, parseUntil } from '../terminal/parse.ts'
 import { flagsOf, inLibrary, type ValuesOf } from './flags-of.ts'
 import { parseComparedFault } from './parse-experiment.ts'
-import {
-  readingOptions,
-  type ReadingSettings,
-  type RunOption,
-  type Settings,
-  sharedFlags,
-  tableOf,
-  type TrainingSettings,
-} from './run-options.ts'
+import { readingOptions, type RunOption, type Settings, sharedFlags, tableOf, type TrainingSettings } from './run-options.ts'
+import type { ReadingSettings } from '../../workflows/read/reading-settings.ts'
 
 const { rows, spreading, budget, training } = sharedFlags
 const ofCompare = flagsOf<CompareSpec>(compareSpec)

@@ -2,14 +2,15 @@ import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { parseJson } from '../../base/files/parse-json.ts'
 import { kinds } from '../../base/option-checks.ts'
-import { withSecretsAside } from '../files/local-copies.ts'
-import { flagOf, type Output } from '../terminal/output.ts'
+import { withSecretsAside } from '../../workflows/read/local-copies.ts'
+import type { Output } from '../terminal/output.ts'
 import { refuseAddresses } from '../files/command-paths.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
 import { camelCase } from '../terminal/parse.ts'
 import type { RunOption, Settings } from './run-options.ts'
+import { flagOf } from '../../workflows/flags.ts'
 
 /**
  * Reads options from a JSON file, or from a module (`.ts`, `.js`) whose default export is an object or a function that returns one. Keys

@@ -1,8 +1,8 @@
 /** The flags with which `tutti fit` and `tutti run` use the rows of a group. */
 import type { Command } from 'commander'
 import { ConfigError } from '../../base/errors.ts'
-import { flagOf } from '../terminal/output.ts'
 import { numberIn } from '../terminal/parse.ts'
+import { flagOf } from '../../workflows/flags.ts'
 
 export interface GroupFlags {
   readonly group?: string

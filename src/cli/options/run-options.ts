@@ -14,7 +14,6 @@ import { flagsOf, inLibrary, type ValuesOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
 import {
   argument,
-  kebabCase,
   parseBoolean,
   parseBytes,
   parseCells,
@@ -32,6 +31,7 @@ import { workerOptionNames } from '../../base/worker-option-names.ts'
 import { parsePorts } from '../../fabric/hosts/ports.ts'
 import { allLossNames } from '../../nn/losses.ts'
 import type { RowRules } from '../../data/row-rules.ts'
+import { kebabCase } from '../../workflows/flags.ts'
 
 /** One flag. */
 export interface RunOption {
@@ -283,8 +283,6 @@ export const taskOfRun = {
   parse: parseOneOf(['classes', 'values', 'text']),
 }
 
-export const isTextTask = ({ task }: { readonly task?: string | undefined }): boolean => task === 'text'
-
 /** The settings of `tutti run`. */
 export type RunSettings = ValuesOf<
   typeof rows & typeof fineTuning & typeof reading & typeof spreading & typeof budget & typeof training
@@ -319,18 +317,6 @@ export const workerOptions: readonly RunOption[] = tableOf(
 /** The flags for reading the user's table, in every command that reads one. */
 export const readingOptions: readonly RunOption[] = tableOf('Reading a table:', reading)
 
-/** The settings of {@link readingOptions}. */
-export type ReadingSettings = ValuesOf<typeof reading>
-
-/** Rejects flags that apply only to the user's own files. @throws {ConfigError} naming those that were given */
-export function refuseForListed(where: string, settings: Settings, options = readingOptions): void {
-  const given = options.filter(({ name }) => settings[name] !== undefined).map(({ name }) => `--${kebabCase(name)}`)
-  if (given.length === 0) return
-  throw new ConfigError(
-    `${where}: ${given.join(', ')} ${given.length > 1 ? 'apply' : 'applies'} only to your own files — expected a file, such as my.csv`,
-  )
-}
-
 /** Options of `tutti run`. */
 export const runOptions: readonly RunOption[] = [
   ...tableOf('What to run:', {
@@ -343,6 +329,12 @@ export const runOptions: readonly RunOption[] = [
   ...tableOf('Workers and fabric:', spreading),
   ...tableOf('When to stop:', budget),
   ...tableOf('Training of networks (overrides the workload):', training),
+]
+
+/** The flags that apply only with `--data`. */
+export const ownOptions = [
+  ...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss', 'augment', 'edges'].includes(name)),
+  ...readingOptions,
 ]
 
 /** Adds the options to a command, under their headings. */

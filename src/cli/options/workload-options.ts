@@ -6,8 +6,11 @@ import { schedule } from '../../nn/schedule.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import { present } from '../../base/present.ts'
 import { type OptimizerName, optimizers } from './optimizers.ts'
-import { flagOf } from '../terminal/output.ts'
 import { type RunSettings, spreadOf, type TrainingSettings, trainingNames, trainingOf } from './run-options.ts'
+import { flagOf } from '../../workflows/flags.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import type { OwnSettings } from '../../workflows/run/own-settings.ts'
+import { forWorkflow } from './workflow-flags.ts'
 
 /** Converts the settings of `tutti run` to options of `runWorkload`. @throws {ConfigError} for a flag that the workload does not accept */
 export function workloadOptions(settings: RunSettings, workload: AnyWorkload): WorkloadOptions {
@@ -84,4 +87,13 @@ function requireTaken(workload: AnyWorkload, given: Readonly<Record<string, unkn
   const how = workload.kind === 'agent' ? 'trains an agent' : 'is not a network'
   const fix = foreign.includes('device') ? 'leave the flag out' : 'use --steps for its length, and --set for options of the system'
   throw new ConfigError(`${foreign.map(flagOf).join(', ')}: does not apply — ${workload.id} ${how} (${fix})`)
+}
+
+/** The settings of `tutti run --data`, as options of the workflow that reads the file and makes its workload. */
+export function ownSettingsOf(settings: RunSettings, system?: AnySystem): OwnSettings {
+  const { system: _, until: _until, steps, epochs, globalBatchSize, loss, partition, optimizer: name, ...others } = forWorkflow(settings)
+  // Only the kind of the optimiser matters here. It decides the default model.
+  const optimizer = name && optimizers[name]({ learningRate: 1 })
+  const train = present({ globalBatchSize, loss, partition, optimizer })
+  return { ...others, ...present({ system }), until: present({ steps, epochs }), train } as OwnSettings
 }

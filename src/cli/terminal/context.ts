@@ -1,15 +1,11 @@
 import type { Command } from 'commander'
 import type { CheckedCommand } from '../background/checked-command.ts'
-import type { Interrupts } from './interrupts.ts'
 import type { Output } from './output.ts'
+import type { Caller } from '../../workflows/caller.ts'
 
 /** The services that every command receives. */
-export interface CommandContext {
+export interface CommandContext extends Caller {
   readonly output: Output
-  /** When the command started, by `performance.now()`. */
-  readonly startedMs?: number
-  /** Handles Ctrl-C, for commands that have something to save. */
-  interrupts(): Interrupts
   /** Sets the exit code of a command that does not throw (default: 0). */
   endWith(exitCode: number): void
   /** Runs another command only until it has chosen its run folder. Undefined if it has ended before that. */

@@ -8,28 +8,13 @@
  */
 import { type Command, CommanderError } from 'commander'
 import { withoutSecrets } from '../../base/text/address.ts'
-import { AbortError, errorFromJSON, MemoryError, TuttiError } from '../../base/errors.ts'
+import { AbortError, MemoryError, TuttiError } from '../../base/errors.ts'
 
 /** Exit codes of every command. */
 export const exitCodes = { done: 0, failed: 1, usage: 2, interrupted: 130 } as const
 
 /** An error that the user's script threw. */
 export class ScriptError extends Error {}
-
-/** A copy of an error with another message. The error itself becomes its cause. */
-export function reworded(error: TuttiError, message: string, details = error.details): TuttiError {
-  return Object.defineProperty(errorFromJSON({ code: error.code, message, details }), 'cause', { value: error })
-}
-
-/**
- * Code that a command shares with `tutti predict` names that command in its errors, so this renames them.
- * @param others - Further names that the errors may start with
- */
-export function asErrorOf(command: string, thrown: unknown, ...others: readonly string[]): unknown {
-  const area = new RegExp(`^(${['predict', ...others].join('|')}): `)
-  if (thrown instanceof TuttiError) thrown.message = thrown.message.replace(area, `${command}: `)
-  return thrown
-}
 
 /** The exit code for a thrown value. */
 export function exitCodeOf(thrown: unknown): number {

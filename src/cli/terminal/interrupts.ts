@@ -4,23 +4,7 @@ import { watchPasses } from '../../data/splits/progress.ts'
 import { exitCodes } from './failure.ts'
 import type { Output } from './output.ts'
 import { type PendingSignals, watchPendingSignals } from './pending-signals.ts'
-
-/**
- * Handles Ctrl-C, SIGTERM and SIGHUP. By default they end the process at once. A command listens to them only if it has something to save,
- * or processes to stop.
- */
-export interface Interrupts {
-  /** Aborted by the first interrupt after {@link listen}. */
-  readonly signal: AbortSignal
-  /**
-   * After this call, the first interrupt only aborts `signal`. Call it again if there is more to save.
-   * @param saving - What the command then saves, such as "a checkpoint". Without it, the process ends within a second
-   */
-  listen(saving?: string, verb?: 'saving' | 'finishing'): this
-  /** Handles interrupts that arrived while this thread was busy. Later interrupts end the process at once. Idempotent. */
-  close(): Promise<void>
-  [Symbol.dispose](): void
-}
+import type { Interrupts } from '../../workflows/caller.ts'
 
 /** The time that a command with nothing to save gets to stop its workers, in ms. It gets `again` more if its thread was busy. */
 const endingMs = { first: 700, again: 200 } as const

@@ -1,8 +1,9 @@
 import { withoutSecrets } from '../../base/text/address.ts'
 import { shownText } from '../../base/text/fault-text.ts'
-import { kebabCase } from './parse.ts'
 import { fitLine } from './fit-lines.ts'
 import type { RunWatcher } from './run-watcher.ts'
+import { aliased, type Progress, type ProgressOptions, type Reporter } from '../../workflows/caller.ts'
+import { createProgress, lateProgress, sinksWithBar } from './progress.ts'
 
 /** Where text goes: `process.stdout` and `process.stderr`, or collectors in tests. */
 export interface TextSink {
@@ -13,14 +14,11 @@ export interface TextSink {
   readonly columns?: number | undefined
 }
 
-/** The terminals whose last line shows a progress bar. */
-export const sinksWithBar = new WeakSet<TextSink>()
-
 /**
  * All commands print through this class. Results go to standard output, and notes to standard error. With `json`, standard output gets
  * exactly one JSON document: {@link Output.result} writes it, and {@link Output.print} does nothing.
  */
-export class Output {
+export class Output implements Reporter {
   readonly stdout: TextSink
   readonly stderr: TextSink
   readonly json: boolean
@@ -60,13 +58,21 @@ export class Output {
     this.stderr.write(`${forReader(withoutSecrets(this.aliased(text)), this.stderr)}\n`)
   }
 
+  progress(options: ProgressOptions): Progress {
+    return createProgress(this, options)
+  }
+
+  lateProgress(options: Pick<ProgressOptions, 'title' | 'unit'>): Progress {
+    return lateProgress(this, options)
+  }
+
   /** Makes room for a line. The next tick draws the bar again, below that line. */
   #eraseBar(): void {
     if (sinksWithBar.has(this.stderr)) this.stderr.write('\r\x1b[K')
   }
 
   aliased(text: string): string {
-    return [...this.aliases].reduce((shown, [path, address]) => shown.replaceAll(path, () => address), text)
+    return aliased(text, this.aliases)
   }
 
   /** The result: `text` for people, or `value` as the one JSON document. @throws {Error} on a second result. */
@@ -122,17 +128,4 @@ function replaceSpecial(_key: string, value: unknown): unknown {
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (ArrayBuffer.isView(value) && !(value instanceof DataView)) return Array.from(value as unknown as ArrayLike<number>)
   return value
-}
-
-/** Options of the library whose flags have other names. */
-export const otherFlags: ReadonlyMap<string, string> = new Map([
-  ['until.epochs', '--epochs'],
-  ['until.steps', '--steps'],
-  ['until.metric', '--until'],
-  ['earlyStopping', '--patience'],
-])
-
-/** The flag of a library option, such as `--global-batch-size` for `globalBatchSize`. */
-export function flagOf(option: string): string {
-  return otherFlags.get(option) ?? `--${kebabCase(option)}`
 }

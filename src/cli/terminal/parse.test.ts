@@ -3,7 +3,6 @@ import { fc } from '../../../tests/property.ts'
 import { ConfigError } from '../../base/errors.ts'
 import {
   camelCase,
-  kebabCase,
   parseBoolean,
   parseBytes,
   parseInteger,
@@ -16,6 +15,7 @@ import {
   parseSize,
   parseUntil,
 } from './parse.ts'
+import { kebabCase } from '../../workflows/flags.ts'
 
 describe('values of the command line', () => {
   it('reads numbers within their limits', () => {

@@ -5,6 +5,7 @@
 import { InvalidArgumentError } from 'commander'
 import { ConfigError, TuttiError } from '../../base/errors.ts'
 import { bytesInText } from '../../base/memory/bytes-in-text.ts'
+import { cellsOfFlag } from '../../workflows/flags.ts'
 
 /** Limits of a number; `min` and `max` are included, `above` and `below` are not. */
 export interface NumberLimits {
@@ -62,7 +63,7 @@ export function parseListOf<T>(parse: (part: string) => T): (text: string) => T[
 
 /** A list of names in CSV notation, so that a quoted name may contain a comma. */
 export function parseCells(text: string): string[] {
-  const cells = Array.from(text.matchAll(/"((?:[^"]|"")+)"|[^\s,][^,]*/g), ([all, quoted]) => quoted?.replaceAll('""', '"') ?? all.trim())
+  const cells = cellsOfFlag(text)
   return cells.length > 0 ? cells : fail('names separated by commas, such as a,b', text)
 }
 
@@ -103,11 +104,6 @@ export function parseSetting(text: string): [key: string, value: unknown] {
 /** `global-batch-size` → `globalBatchSize`; camelCase stays as it is. */
 export function camelCase(name: string): string {
   return name.replace(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
-}
-
-/** `globalBatchSize` → `global-batch-size`. */
-export function kebabCase(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
 /** One of the given strings. */

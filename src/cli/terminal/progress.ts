@@ -1,33 +1,13 @@
 import { createRequire } from 'node:module'
 import type cliProgress from 'cli-progress'
 import { formatCount, formatSeconds } from '../../base/text/format.ts'
-import { type Output, sinksWithBar, type TextSink } from './output.ts'
+import type { Output, TextSink } from './output.ts'
 import { cutText, textWidth } from '../../base/text/text-width.ts'
 import { shownText } from '../../base/text/fault-text.ts'
+import type { Progress, ProgressOptions } from '../../workflows/caller.ts'
 
-/** A progress display. Its output is throttled, so its methods may be called at any rate. */
-export interface Progress {
-  /** Shows `done` of `total` units, with an optional `text` such as the loss. A new total replaces the earlier one. */
-  update(done: number, text?: string, total?: number): void
-  /** Prints a line above the bar. */
-  note(line: string): void
-  /** Ends the display, and erases the bar. Idempotent. */
-  close(): void
-  [Symbol.dispose](): void
-}
-
-/** Options of {@link createProgress}. */
-export interface ProgressOptions {
-  readonly title: string
-  /** The number of units: 0 if it is not known yet, Infinity if there is no limit. */
-  readonly total: number
-  /** The name of the unit, such as `steps`, `bytes` or `runs`. With `%`, only the share is shown. */
-  readonly unit: string
-  /** Formats the elapsed time, for work with its own clock (default: the time since the start). */
-  readonly elapsed?: () => string
-  /** Clock in ms, for tests. Default `performance.now`. */
-  readonly now?: () => number
-}
+/** The terminals whose last line shows a progress bar. */
+export const sinksWithBar = new WeakSet<TextSink>()
 
 /** On a terminal, shows a bar. Otherwise prints a line after every tenth, at most one per {@link linePauseMs}, or nothing with `--json`.
  * With `--quiet`, it shows nothing. */
@@ -71,16 +51,6 @@ export function lateProgress(output: Output, options: Pick<ProgressOptions, 'tit
     close,
     [Symbol.dispose]: close,
   }
-}
-
-/** Shows the progress of `work`, but only if it takes more than a second. */
-export async function showLongWork<T>(
-  output: Output,
-  options: Pick<ProgressOptions, 'title' | 'unit'>,
-  work: (onProgress: (event: { readonly done: number; readonly total: number }) => void) => Promise<T>,
-): Promise<T> {
-  using progress = lateProgress(output, options)
-  return await work(({ done, total }) => progress.update(done, undefined, total))
 }
 
 /** The minimum time between two lines without a terminal, in ms. */

@@ -2,8 +2,8 @@ import { StageClock } from '../../base/stage-clock.ts'
 import { formatSeconds } from '../../base/text/format.ts'
 import { type PassProgress, watchPasses } from '../../data/splits/progress.ts'
 import type { CommandContext } from './context.ts'
-import { sinksWithBar } from './output.ts'
-import { createProgress, linePauseMs, type Progress } from './progress.ts'
+import { createProgress, linePauseMs, sinksWithBar } from './progress.ts'
+import type { Progress } from '../../workflows/caller.ts'
 
 /** The tasks that do each kind of work. A stage has several passes, so its name alone would seem to start again and again. */
 const tasksByWork = {

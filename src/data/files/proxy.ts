@@ -3,6 +3,7 @@
  * which curl accepts. It also cannot tell a site which proxy its own socket needs.
  */
 import type { Dispatcher } from 'undici'
+import { warn } from '../../base/warn.ts'
 
 const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || '').trim()
 
@@ -32,7 +33,7 @@ export function proxyFor(url: URL): string | undefined {
   const address = variable(name).includes('://') ? variable(name) : `http://${variable(name)}`
   if (/^https?:/i.test(address) && URL.canParse(address)) return address
   // The value is not shown, because it may contain a password.
-  process.emitWarning(`download: ${name} is not used, because it is not an http or https address`, 'TuttiWarning')
+  warn(`download: ${name} is not used, because it is not an http or https address`)
   return undefined
 }
 

@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream'
 import type { Dispatcher, RetryHandler } from 'undici'
 import type { Stoppable } from '../../base/abort.ts'
 import { proxyAgent, proxyVariable } from './proxy.ts'
+import { warn } from '../../base/warn.ts'
 
 /** How long a download waits, and how often it tries again. */
 export interface Patience {
@@ -103,7 +104,7 @@ function retryAfterMs(headers: Headers, url: URL): number {
   // The clock of the server may differ from ours.
   const now = Date.parse(headers.get('date') ?? '') || performance.timeOrigin + performance.now()
   const seconds = /^[\d.]+$/.test(text) ? Number(text) : Math.ceil((Date.parse(text) - now) / 1000)
-  if (seconds > silentWaitSeconds) process.emitWarning(`download: ${url.host} asks to wait for ${seconds} s`, 'TuttiWarning')
+  if (seconds > silentWaitSeconds) warn(`download: ${url.host} asks to wait for ${seconds} s`)
   if (seconds > longestWaitSeconds) return Infinity
   return seconds > 0 ? 1000 * seconds : 0
 }

@@ -9,6 +9,7 @@ import { calendarOf } from './calendar.ts'
 import type { Series } from './points.ts'
 import { type RegularSeries, regularSeries, type SeriesOptions, seriesChecks } from './regular-series.ts'
 import { lastPositionAt, seasonsOf, textAt, timeAt } from './timeline.ts'
+import { warn } from '../../base/warn.ts'
 
 /** Options of {@link windows}. */
 export interface WindowOptions extends SeriesOptions {
@@ -91,7 +92,7 @@ export function windows(dataset: Dataset, options: WindowOptions): Windows {
 function seriesDespiteDoubts(dataset: Dataset, options: SeriesOptions): RegularSeries {
   const doubts = new Set<string>()
   const found = regularSeries(dataset, { ...options, onDoubt: (text) => void doubts.add(text) })
-  for (const text of doubts) process.emitWarning(text, 'TuttiWarning')
+  for (const text of doubts) warn(text)
   return { ...found, notes: [...doubts, ...found.notes] }
 }
 

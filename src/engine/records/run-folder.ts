@@ -13,6 +13,7 @@ import { isTemporary, makeFolder, replaceFile, writeGuards } from '../../base/fi
 import type { StageTime } from '../../base/stage-clock.ts'
 import { upgraded } from '../../stored/format.ts'
 import { recordFormat } from '../../stored/record.ts'
+import { warn } from '../../base/warn.ts'
 
 /** The files of a record. metrics.jsonl has one row per line. */
 const files = {
@@ -131,8 +132,7 @@ export class RunFolder {
       const found = statSync(join(this.dir, name), { throwIfNoEntry: false })
       return found?.isDirectory() ? name === 'checkpoint' && readdirSync(join(this.dir, name)).length > 0 : (found?.size ?? 0) > 0
     })
-    if (names.length > 0)
-      process.emitWarning(`out: ${names.join(', ')} would be overwritten, and moved to ${this.#setAside(names)}`, 'TuttiWarning')
+    if (names.length > 0) warn(`out: ${names.join(', ')} would be overwritten, and moved to ${this.#setAside(names)}`)
   }
 
   /** The first of the files gives the time for the name of the new folder. @returns that folder */

@@ -27,6 +27,7 @@ import type { RoleClock } from './role-clock.ts'
 import type { Journal, RoleCode, State, Task } from './role.ts'
 import { type Kept, StateCopy, seizeCopy } from './state-copy.ts'
 import type { MetricRow } from '../records/record.ts'
+import { warn } from '../../base/warn.ts'
 
 /** If the journal grows beyond this size, a new checkpoint replaces it. */
 const mostNoteBytes = 2 ** 26
@@ -202,8 +203,7 @@ export class RoleSaver {
     try {
       save()
     } catch (error) {
-      if (!this.#hasWarned && this.#rank.rank === 0)
-        process.emitWarning(`roles: the state cannot be saved for a restart — ${String(error)}`, 'TuttiWarning')
+      if (!this.#hasWarned && this.#rank.rank === 0) warn(`roles: the state cannot be saved for a restart — ${String(error)}`)
       this.#hasWarned = true
     }
   }

@@ -10,7 +10,6 @@
  *
  * The decisions depend only on the results and the times that the pool passes in, so a resumed search repeats them.
  */
-import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { refusesWeights } from '../model-selection/row-weights.ts'
 import { byLoss, type Candidate } from '../../systems/search/parts/space.ts'
 import { suggestTpe } from '../../systems/search/parts/suggest-tpe.ts'
@@ -25,6 +24,7 @@ import { signed } from './search-metrics.ts'
 import { type SearchSetup, type SearchSite, setupOfSite } from './search-setup.ts'
 import { affordable, affordableShare, finalSeconds, prepareSeconds, refitSeconds, secondsToSpend, usefulSeconds } from './final-time.ts'
 import { sumOf } from '../../base/sums.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 /** The state of one family. */
 interface Branch {

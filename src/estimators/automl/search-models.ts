@@ -43,11 +43,11 @@ import { searchRows } from './search-rows.ts'
 import { isPositiveTarget, targetFacts } from './target-facts.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { workersOfRows } from '../../data/splits/holders.ts'
-import type { Workflow } from '../workflow/workflow.ts'
 import { usesMpi } from '../../fabric/launch.ts'
 import { fabricOf, allocationOf } from '../../fabric/host-choice.ts'
 import { slotsOf } from '../../run/launch/share-out.ts'
 import { expectedWorkers } from '../../run/launch/check-hosts-of.ts'
+import type { StageClock } from '../../base/stage-clock.ts'
 
 /** Options of a search, in addition to those for the workers and the record. */
 export interface SearchOptions {
@@ -120,7 +120,7 @@ export interface SearchPlan extends SearchBudget, PreparedSize, Pick<SearchReque
 
 /** Checks the options of a search, and fits it to its limits. @throws the errors of {@link budgetOf} and {@link searchModels} */
 export function planSearch(
-  { parts, refits, clock }: Pick<Workflow, 'parts' | 'refits' | 'clock'>,
+  { parts, refits, clock }: { readonly parts: HeldOut; readonly refits: boolean; readonly clock: StageClock },
   options: SearchOptions & SpreadOptions,
   note: (text: string) => void,
   embedded?: Embedded,

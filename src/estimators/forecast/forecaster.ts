@@ -23,11 +23,11 @@ import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import type { PredictOptions, RowsToPredict } from '../../nn/inference/prediction.ts'
 import { forecasterFormat } from '../../stored/forecaster.ts'
 import { metadataHeadOf, upgraded } from '../../stored/format.ts'
-import { nextSteps, noteWildPlans, requirePlans, type Steps } from './future-steps.ts'
+import { endText, latestOf, nextSteps, noteWildPlans, requirePlans, type Steps } from './future-steps.ts'
 import { hasNumberTimes, seriesInputs, withNewRows } from './new-rows.ts'
 import { wildNotes } from './notes.ts'
-import { endText, latestOf } from './read-table.ts'
 import { forModels, type Setup } from './setup.ts'
+import { warn } from '../../base/warn.ts'
 
 /** One future value of one series. */
 export interface ForecastRow extends Band {
@@ -64,7 +64,7 @@ export class Forecaster {
   readonly keeps = 'the names and the history of the series'
   readonly setup: Setup
   /** Receives the remarks about new rows, such as gaps. @internal */
-  onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')
+  onNote: (text: string) => void = warn
   readonly #members: readonly Member[]
   readonly #series: readonly Series[]
   #answerer: Answerer | undefined

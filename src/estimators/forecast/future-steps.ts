@@ -82,3 +82,7 @@ function described(all: readonly Series[], steps: Steps): string {
 
 const stepName = ({ key, timeline, start, values }: Series, step: number): string =>
   `${nameOf({ key })} ${textAt(timeline, start + values.length + step)}`.trim()
+
+export const latestOf = (all: readonly Series[]): Series => all.reduce((a, b) => (endTime(b) > endTime(a) ? b : a))
+
+export const endText = ({ timeline, start, values }: Series): string => textAt(timeline, start + values.length - 1)

@@ -9,13 +9,12 @@ import { stackCharts } from '../charts/stack-charts.ts'
 import { shortened } from '../../base/charts/svg.ts'
 import { facts, figure, figures, table, verdictBox, withFlags } from '../trust/report/parts.ts'
 import { style } from '../trust/report/style.ts'
-import type { ForecastResult } from './fit-forecast.ts'
 import type { Setup } from './setup.ts'
 import { type Band, bandsOf, usualLevel } from './intervals.ts'
 import { wildOf } from './adjust.ts'
 import { baseline } from './members.ts'
 import { meanOver, type Series } from './past.ts'
-import { type Errors, type ForecastScores, whyNotFirst } from './scores.ts'
+import { type Errors, type ForecastScores, type Ranked, whyNotFirst } from './scores.ts'
 import type { Window } from './windows.ts'
 
 /** The forecast of a series after the position `origin`. */
@@ -95,7 +94,13 @@ export function forecastImage(all: readonly Continued[], setup: Setup, level: nu
   return charts.length === 1 ? charts[0][1] : stackCharts(`Forecasts${someOf(count)}`, charts)
 }
 
-type OfFit = Pick<ForecastResult, 'leaderboard' | 'skipped' | 'notes'> & { readonly future: readonly Continued[]; readonly count: number }
+interface OfFit {
+  readonly leaderboard: readonly Ranked[]
+  readonly skipped: readonly { readonly name: string; readonly reason: string }[]
+  readonly notes: readonly string[]
+  readonly future: readonly Continued[]
+  readonly count: number
+}
 
 /** The page about the forecasts `paths` for the tested windows. Without `fit`, it is that of `tutti evaluate`. */
 export function reportOf(

@@ -107,3 +107,9 @@ export function judge(
   const verdict = { code, headline, text: sentences.filter(Boolean).join(' ') } as const
   return { testScores: { ...own, coverage }, baselineScores, tested, verdict }
 }
+
+/** A row of the leaderboard. */
+export interface Ranked extends Errors {
+  readonly name: string
+  readonly isChosen: boolean
+}

@@ -1,5 +1,4 @@
 /** Runs the trials of a search on a worker. `systems/search/parts/trials.ts` describes them, and loads this file. */
-import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { type FoldRows, PreparedFolds } from '../automl/prepared-folds.ts'
 import { pick } from './rows.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -12,6 +11,7 @@ import type { Site } from '../../engine/roles/role.ts'
 import { type Fold, KFold, StratifiedKFold } from './folds.ts'
 import { type AnyModel, rankingOf, type Scoring, scorersOf } from './scoring.ts'
 import { siteRows } from './site-rows.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 /** The random stream of the samples of training rows. */
 const sampleStream = 31

@@ -5,7 +5,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { ndcgScore } from '../../data/metrics/ndcg.ts'
 import { ranksWithin } from '../../data/rows/queries.ts'
 import { take } from '../../data/rows/take.ts'
-import { rankingPlace } from './ranking-place.ts'
+import { rankingPlace } from '../../workflows/ranking/ranking-place.ts'
 import { scoreRanking } from './score-ranking.ts'
 import { usualRowRules } from '../../data/row-rules.ts'
 

@@ -8,7 +8,6 @@ import { present } from '../../base/present.ts'
 import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
 import { rankLoss } from '../../engine/records/run-outcome.ts'
 import { summarizeRun } from '../../engine/records/summary.ts'
-import { rewritten } from '../workloads/run.ts'
 import { dueFaults } from './case-faults.ts'
 import type { CompareProgress } from './compare.ts'
 import { type PlannedCase, postponed } from './plan-cases.ts'
@@ -17,6 +16,7 @@ import { runCase } from './run-case.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import { StoredRuns } from './stored-runs.ts'
 import { isNoisy } from './verdict/warnings.ts'
+import { rewritten } from '../workloads/run.ts'
 
 /** The rules of a comparison that are not part of its spec. */
 export interface Discipline {

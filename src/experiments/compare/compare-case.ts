@@ -5,7 +5,6 @@
 import { rmSync } from 'node:fs'
 import { Batcher } from '../../base/batcher.ts'
 import { errorToJSON, messageOf } from '../../base/errors.ts'
-import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { exitNow } from '../../fabric/launchers/native-exit.ts'
 import { shareWorlds } from '../../fabric/mpi/resting-worlds.ts'
 import type { RunRecord } from '../../engine/records/record.ts'
@@ -16,6 +15,7 @@ import type { RunEvent } from '../../run/options/events.ts'
 import { referencedSystem } from '../../run/user-code/system-reference.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { runLoaded } from './run-loaded.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 /** The time that a run has to stop cleanly after the parent has ended, in ms. */
 const aloneMs = 10_000

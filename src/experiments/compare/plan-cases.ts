@@ -26,6 +26,7 @@ import { keyOf } from './stored-runs.ts'
 import { usesMpi } from '../../fabric/launch.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
 import { leavesFabricToHosts } from './list-cases.ts'
+import { warn } from '../../base/warn.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {
@@ -79,10 +80,7 @@ export async function planCases(cases: readonly CompareCase[], spec: CompareSpec
   if (planning.own) checkReach([...planner.workloads], spec)
   if (planner.refusal && !planning.isLenient && planned.every(({ plan }) => 'reason' in plan)) throw planner.refusal
   if (spec.network && planned.every(({ options }) => !options.network))
-    process.emitWarning(
-      'compare: the network slows no run, because it only links processes (add the fabric mpi or virtual)',
-      'TuttiWarning',
-    )
+    warn('compare: the network slows no run, because it only links processes (add the fabric mpi or virtual)')
   return planned
 }
 

@@ -70,29 +70,36 @@ export type WholeRun = RunRecord & {
   readonly ofRows: Readonly<Record<string, Int32Array>>
   /** The best network, if `keepBest` was set, or the best policy of an agent. */
   readonly best?: TrainRun['best']
+  /** The trained network. */
+  readonly model?: TrainedModel
+}
+
+/** Like {@link runAndScore}, but returns only the record. */
+export async function runWorkload(...given: Parameters<typeof runAndScore>): Promise<RunRecord & Pick<WholeRun, 'best'>> {
+  return (await runAndScore(...given)).record
 }
 
 /**
  * Runs a workload and scores its model. The total time of the record includes loading the rows and scoring.
  * @param started - The value of `performance.now()` at which the total time starts
  */
-export async function runWorkload(
+export async function runAndScore(
   id: string | AnyWorkload,
   options: WorkloadOptions = {},
   run: RunOptions = {},
   data?: Dataset,
   started = performance.now(),
-): Promise<RunRecord & Pick<WholeRun, 'best'>> {
+): Promise<{ readonly record: RunRecord & Pick<WholeRun, 'best'>; readonly model: TrainedModel | undefined }> {
   using _warnings = warningScope()
   const workload = typeof id === 'string' ? findWorkload(id) : id
   if (hasOnlyHosts(options)) await checkHostsOf(options, run.signal)
   const dataset = data ?? (await loadFor(workload, options, run))
   const earlier = typeof options.resume === 'string' ? { ...readConfig(options.resume), ...readSummary(options.resume) } : undefined
   const lean = { ...run, [withoutRowResults]: true }
-  const { learned: state, ofRows: _, ...record } = await runWhole(workload, options, lean, dataset)
+  const { learned: state, ofRows: _, model: trained, ...record } = await runWhole(workload, options, lean, dataset)
   const { config, summary } = record
   // A finished run with nothing left to do keeps its record. Any other run has a new id.
-  if (config.id === earlier?.id) return record
+  if (config.id === earlier?.id) return { record, model: trained }
   // The score of a listed workload needs its own dataset.
   const isScorable = 'data' in workload ? listedData.has(dataset) : dataset.test !== undefined
   let scored: Partial<RunSummary> = {}
@@ -117,7 +124,7 @@ export async function runWorkload(
     scored = await workload.scoreModel(scoredModel, dataset.test!, finished)
   }
   const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
-  return rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out)
+  return { record: rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out), model: trained }
 }
 
 /** Replaces the record in a run folder. If the disk is full, the folder keeps the earlier record, and the caller still gets the new one. */
@@ -146,7 +153,7 @@ export async function runWhole(
     const { model, ...record } = await runTraining(spec, recorded)
     const shapes = new Map(model.model.parameters.map(({ name, shape }) => [name, shape]))
     const learned = Object.entries(model.values).map(([name, values]) => [name, { shape: shapes.get(name) ?? [values.length], values }])
-    return { ...record, learned: Object.fromEntries(learned) as WholeRun['learned'], ofRows: {} }
+    return { ...record, model, learned: Object.fromEntries(learned) as WholeRun['learned'], ofRows: {} }
   }
   if (workload.kind === 'agent') {
     const { policy: _, best, ...record } = await trainAgent(await agentSpec(workload, options), named)

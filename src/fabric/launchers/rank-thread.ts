@@ -4,13 +4,13 @@
  */
 import { parentPort } from 'node:worker_threads'
 import { errorToJSON } from '../../base/errors.ts'
-import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import { inRunScope } from '../../base/memory/run-scope.ts'
 import { warningScope } from '../../base/warn.ts'
 import type { FromThread, ToThread } from './messages.ts'
 import { deliverAnswer } from './open-questions.ts'
 import { closeUsage } from './usage.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 const port = parentPort
 if (port === null) throw new Error('this file is the entry of a worker thread')

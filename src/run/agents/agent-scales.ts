@@ -11,6 +11,7 @@ import type { RandomPlay } from '../../systems/reinforcement/parts/units/random-
 import type { Scales } from '../../systems/reinforcement/parts/units/scales.ts'
 import type { RunOptions } from '../options/spec.ts'
 import { type AgentPlan, type AgentSpec, learnsTable } from './plan-agent.ts'
+import { warn } from '../../base/warn.ts'
 
 /** The scales of a run. */
 export interface Scaling {
@@ -44,10 +45,10 @@ export async function scalingOf(plan: AgentPlan, spec: AgentSpec, options: RunOp
       })
   const scales = allowed(needed, plan, spec)
   if (rewardOffset(play) > 100 && !scales.rewards?.centre)
-    warn(plan, 'its rewards differ by less than 1% of their size, so the agent may learn little (subtract their constant part)')
+    warnOf(plan, 'its rewards differ by less than 1% of their size, so the agent may learn little (subtract their constant part)')
   const coarse = play.low.findIndex((least, i) => Math.abs(least) > 2 ** 20 && Math.abs(play.high[i]! / least - 1) < 2 ** -20)
   if (coarse >= 0)
-    warn(plan, `value ${coarse} of its observations is so large that float32 may lose its changes (subtract its constant part)`)
+    warnOf(plan, `value ${coarse} of its observations is so large that float32 may lose its changes (subtract its constant part)`)
   const plausibleReturn = learnsTable(agent) ? undefined : 100 * Math.max(play.largestReturn, 10 * (needed.rewards?.unit ?? 1))
   return present({ scales: Object.keys(scales).length > 0 ? scales : undefined, plausibleReturn })
 }
@@ -57,7 +58,7 @@ export function checkReturns(plan: AgentPlan, { plausibleReturn = Number.POSITIV
   const returns = metrics.map((row) => (row.kind === 'evaluation' ? row.metric : (row.acting?.trainingReturn ?? 0)))
   if (!returns.some((each) => Math.abs(each) > plausibleReturn)) return
   const fix = 'divide them so that the largest is about 1, and set rescale to false in the environment'
-  warn(plan, `its rewards are far larger than random actions showed, so the agent may have learned badly (${fix})`)
+  warnOf(plan, `its rewards are far larger than random actions showed, so the agent may have learned badly (${fix})`)
 }
 
 /** Leaves out, with a warning, the scales that could contradict the user's own code or options. */
@@ -71,7 +72,7 @@ function allowed(needed: Scales, plan: AgentPlan, { model, systemOptions = {} }:
     if (reasons[name] === undefined) continue
     delete scales[name]
     const fix = 'scale them to about −1 to 1; if they suit your code, set rescale to false in the environment'
-    warn(plan, `its ${name} are not scaled, because the run has your own ${reasons[name]}, so the agent may learn little (${fix})`)
+    warnOf(plan, `its ${name} are not scaled, because the run has your own ${reasons[name]}, so the agent may learn little (${fix})`)
   }
   return scales
 }
@@ -89,6 +90,6 @@ async function measure({ job }: AgentPlan, { timeoutMs }: AgentSpec, { signal }:
   return results[0]
 }
 
-function warn({ environment }: AgentPlan, text: string): void {
-  process.emitWarning(`${environment.id}: ${text}`, 'TuttiWarning')
+function warnOf({ environment }: AgentPlan, text: string): void {
+  warn(`${environment.id}: ${text}`)
 }

@@ -17,6 +17,7 @@ import type { RunEvent } from '../options/events.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import { type AgentPlan, type AgentSpec, planAgent } from './plan-agent.ts'
 import { messageOf } from '../../base/errors.ts'
+import { warn } from '../../base/warn.ts'
 
 export { type AgentSpec, planAgent }
 
@@ -82,7 +83,7 @@ async function writeAnimation(policy: Policy, dir: string): Promise<Pick<RunReco
     replaceFile(join(dir, animationFile), new TextEncoder().encode(animation))
     return { animation }
   } catch (error) {
-    process.emitWarning(`${animationFile} was not written: ${messageOf(error)}`, 'TuttiWarning')
+    warn(`${animationFile} was not written: ${messageOf(error)}`)
     return {}
   }
 }

@@ -10,6 +10,7 @@ import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
 import { residentWorld } from '../../fabric/mpi/resident.ts'
 import { usesMpi } from '../../fabric/launch.ts'
 import { accessOf, type HostAccess } from '../../fabric/hosts/host-access.ts'
+import { warn } from '../../base/warn.ts'
 
 /** A host that has not started its process within this time is left out, in ms. */
 const startMs = 10_000
@@ -48,12 +49,11 @@ export async function recoverCheckpoint(options: Resumed, signal?: AbortSignal):
         onEvent: () => clearTimeout(timer),
         answer: (request) => server.answer(request as FileRequest),
       })
-      if (error && !signal?.aborted)
-        process.emitWarning(`resume: host ${host} sent no saved state, so steps may be repeated`, 'TuttiWarning')
+      if (error && !signal?.aborted) warn(`resume: host ${host} sent no saved state, so steps may be repeated`)
     }
     await Promise.all(namedHosts(hostsFrom ? config.hosts : hosts, mpirunArgs).map(fetchFrom))
   }
   if (signal?.aborted || ownerOf(dir) !== id) return
   const failure = writeFailure(() => endAttempt(dir))
-  if (failure) process.emitWarning(failure.message, 'TuttiWarning')
+  if (failure) warn(failure.message)
 }

@@ -3,6 +3,7 @@ import type { ErrorJSON } from '../../base/errors.ts'
 import { formatBytes } from '../../base/text/format.ts'
 import type { MetricRow, Preflight, Replacement, Restart } from '../../engine/records/record.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
+import { warn } from '../../base/warn.ts'
 
 /** The event that becomes a row of the metrics. */
 type Measurement<Type extends MetricRow['kind']> = { readonly type: Type } & Omit<Extract<MetricRow, { kind: Type }>, 'kind'>
@@ -34,7 +35,7 @@ export type RunEvent =
 /** Passes an event to the listener. Without one, the events that the user must not miss become warnings. */
 export function tell(event: RunEvent, { onEvent }: { readonly onEvent?: (event: RunEvent) => void }): void {
   if (onEvent) onEvent(event)
-  else for (const note of notesOf(event)) process.emitWarning(note, 'TuttiWarning')
+  else for (const note of notesOf(event)) warn(note)
 }
 
 /** The lines that the user must see about an event. */

@@ -45,6 +45,7 @@ import { checkHostsOf } from '../launch/check-hosts-of.ts'
 import { resumedOptions } from '../resumed-options.ts'
 import { withMask } from '../../base/files/private-files.ts'
 import { maskOfInput } from '../../data/files/as-private-as.ts'
+import { warn } from '../../base/warn.ts'
 
 /**
  * Predicts each row of a source and then learns from it, in constant memory. It resolves when the source ends or `signal` is aborted.
@@ -95,7 +96,7 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
     ['exact', 'output'],
     ['checkpointEverySeconds', 'out'],
   ] as const)
-    if (given[option] !== undefined && spec[needed] === undefined) warn(spec, `${option} has no effect without ${needed}`)
+    if (given[option] !== undefined && spec[needed] === undefined) say(spec, `${option} has no effect without ${needed}`)
   if (signal?.aborted) throw new AbortError('stream: aborted before the start, so nothing was learned')
 
   if (hasOnlyHosts(spec)) await checkHostsOf(spec, signal)
@@ -122,7 +123,7 @@ async function openAndLearn(asked: StreamSpec): Promise<StreamRun> {
     if (reader === undefined) throw feed.error ?? new AbortError('stream: interrupted before the first row, so nothing was learned')
     using output = spec.output === undefined ? undefined : new PredictionOutput(spec.output, spec, earlierOutput(spec, source, saved))
     const start = { rows: 0, badRows: 0, drifts: 0, ...saved, spec: rememberedOf(spec, system.id) }
-    return await learn({ spec, system, systemOptions, source, feed, reader, output, start, warn: (text) => warn(spec, text) })
+    return await learn({ spec, system, systemOptions, source, feed, reader, output, start, warn: (text) => say(spec, text) })
   } finally {
     signal?.removeEventListener('abort', stop)
     feed.close()
@@ -213,7 +214,7 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
     },
     onEvent(event) {
       if (spec.onEvent && (event.type === 'restarted' || event.type === 'waiting')) spec.onEvent(event)
-      else if (event.type !== 'preflight') for (const note of notesOf(event)) warn(spec, note)
+      else if (event.type !== 'preflight') for (const note of notesOf(event)) say(spec, note)
     },
   }
   const modelsOf = ([first]: readonly (RankResult | undefined)[]) => ({ [modelFile]: first?.state && driver.modelOf(first.state) })
@@ -225,10 +226,10 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
   const { failure, firstWaitingRow } = driver.outbox
   const isClosed = failure?.isClosed === true
   if (feed.error !== undefined || (failure && !isClosed)) throw asMidRun(feed.error ?? failure?.error)
-  if (!isClosed) parts.output?.cells.report((text) => warn(spec, text.replace('--exact', 'exact: true')))
+  if (!isClosed) parts.output?.cells.report((text) => say(spec, text.replace('--exact', 'exact: true')))
   if (!isClosed && Number.isFinite(firstWaitingRow)) {
     const advice = spec.out === undefined && !parts.source.queue ? 'set out to keep them' : 'they follow when the stream continues'
-    warn(spec, `the predictions from row ${firstWaitingRow} on were not delivered before the stop (${advice})`)
+    say(spec, `the predictions from row ${firstWaitingRow} on were not delivered before the stop (${advice})`)
   }
   const state = results[0]?.state ?? {}
   const [score, windowScore, kappa] = ['score', 'windowScore', 'kappa'].map((each) => state[`stream:${each}`]?.values[0] ?? Number.NaN)
@@ -271,17 +272,17 @@ function opener(
     const unused = sample.csv
       ? []
       : (['delimiter', 'header', 'headerRow', 'decimal'] as const).filter((option) => spec[option] !== undefined)
-    for (const option of unused) warn(spec, `${option} has no effect, because the rows are not CSV`)
-    if (spec.columns && sample.names !== spec.columns) warn(spec, 'columns has no effect, because the rows have keys')
+    for (const option of unused) say(spec, `${option} has no effect, because the rows are not CSV`)
+    if (spec.columns && sample.names !== spec.columns) say(spec, 'columns has no effect, because the rows have keys')
     return readerOf(spec, table, startOfText(sample.skipLines), { rows: 0, badRows: 0 })
   }
 }
 
 /** Reports a note, or a warning if the run has no listener. */
-function warn({ onEvent }: StreamSpec, text: string): void {
+function say({ onEvent }: StreamSpec, text: string): void {
   const message = shownText(text)
   if (onEvent) onEvent({ type: 'note', message })
-  else process.emitWarning(`stream: ${message}`, 'TuttiWarning')
+  else warn(`stream: ${message}`)
 }
 
 function resumedReader(spec: StreamSpec, source: Source, saved: Bookmark): PieceReader {
@@ -299,7 +300,7 @@ function readerOf(spec: StreamSpec, table: StreamTable, place: TextPlace, { rows
     spec.onEvent?.({ type: 'badRow', row, ...(line !== undefined && { line }), message: shownText(message) })
   const batch = new RowBatch(table, { rows, badRows }, rows + (spec.rows ?? Number.POSITIVE_INFINITY), onBadRow)
   batch.onNewColumn = (name, row) =>
-    warn(
+    say(
       spec,
       `column ${excerpt(name)} first appears in row ${row}, so it is ignored (to use it, start a new stream that has it in its first rows)`,
     )

@@ -1,9 +1,9 @@
 /** The entry point of the thread that starts task workers, and reports their loss. */
 import { workerData } from 'node:worker_threads'
 import { errorToJSON } from '../../base/errors.ts'
-import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { type SupervisorData, sendUp, type ToSupervisor } from './messages.ts'
 import { threadCrew } from './thread-crew.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 const data = workerData as SupervisorData
 const fail = (error: unknown): void => sendUp(data, { type: 'failed', error: errorToJSON(error) })

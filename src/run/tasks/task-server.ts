@@ -1,12 +1,12 @@
 import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
-import { forwardWarnings } from '../../base/forward-warnings.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
 import { usageNow } from '../../fabric/launchers/usage.ts'
 import type { FromWorker, Outcome, ToWorker } from './messages.ts'
+import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {

@@ -16,6 +16,7 @@ import { doubtWarnings, warningsAtSites } from './site-warnings.ts'
 import { tallyWords } from './tally-words.ts'
 import { generates } from '../../nn/inference/generation/generates.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { warn } from '../../base/warn.ts'
 
 const tableOptions = {
   target: kinds.text,
@@ -41,7 +42,7 @@ export class Group implements PublicGroup {
 
   static async open(name: string, options: GroupOptions = {}): Promise<Group> {
     requireOptions('openGroup', options, { home: kinds.text, timeoutMs: kinds.positive, onNote: true, signal: kinds.signal })
-    const { home, timeoutMs = 600_000, signal, onNote = (text) => process.emitWarning(text, 'TuttiWarning') } = options
+    const { home, timeoutMs = 600_000, signal, onNote = warn } = options
     return new Group(await Hub.open(findGroup(name, home), onNote), { signal, timeoutMs, onNote })
   }
 

@@ -1,7 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
-import { estimatorClasses } from '../../estimators/workflow/choose-estimator.ts'
+import { estimatorClasses } from '../../estimators/choose-estimator.ts'
 import { offers } from '../shared/offered.ts'
 import type { Selection } from '../shared/selection.ts'
 import { classesAdvice } from './agree.ts'

@@ -9,7 +9,7 @@ import { readFile } from '../../data/readers/read-file.ts'
 import { localCopy, requireQuery } from '../../data/remote/local-copy.ts'
 import { remoteKind } from '../../data/remote/remote-source.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
-import { rowOptions } from '../../estimators/predict/file-reading.ts'
+import { rowOptions } from '../../workflows/predict/file-reading.ts'
 
 export interface TableSource {
   /** A path or an address. An address may contain a password. */

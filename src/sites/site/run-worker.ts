@@ -11,6 +11,7 @@ import { ProcessHost } from '../../fabric/launchers/process-host.ts'
 import type { RunEvent } from '../../run/options/events.ts'
 import type { Summed } from '../shared/fixed-point.ts'
 import type { Sum } from './site-attempt.ts'
+import { warn } from '../../base/warn.ts'
 
 export interface WorkerOptions {
   readonly job: Job
@@ -39,7 +40,7 @@ export async function runWorker({ job, rank, sites, sum, signal, stop, onEvent, 
     if (message.type === 'event') onEvent(deserialize(message.bytes) as RunEvent)
     else if (message.type === 'failed') fail(errorFromJSON(message.error))
     else if (message.type === 'lost') fail(new RankFailedError(message.reason))
-    else if (message.type === 'warning') process.emitWarning(message.text, 'TuttiWarning')
+    else if (message.type === 'warning') warn(message.text)
     else if (message.type === 'rankQuestion') {
       onRound()
       host.command({ type: 'rankAnswer', rank, answer: undefined })

@@ -1,6 +1,6 @@
 /** The rows of a site for a language model. */
 import { DataError } from '../../base/errors.ts'
-import { cellText } from '../../estimators/predict/read-examples.ts'
+import { cellText } from '../../workflows/predict/read-examples.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { exampleRows, runningRows, type TokenRow } from '../../nn/pretrained/chat/example-rows.ts'
 import { hasMessages } from '../../nn/pretrained/chat/example-tokens.ts'

@@ -4,8 +4,9 @@ import { rankLoss } from '../../../engine/records/run-outcome.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
 import { formatMetric, formatTrainTime } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
-import { createProgress, type Progress } from '../../terminal/progress.ts'
+import { createProgress } from '../../terminal/progress.ts'
 import { noteOf } from '../run/run-display.ts'
+import type { Progress } from '../../../workflows/caller.ts'
 
 /** Shows the progress of a comparison: a bar for the current run, and a line for each finished run. */
 export class CompareDisplay implements Disposable {

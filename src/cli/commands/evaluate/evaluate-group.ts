@@ -1,17 +1,25 @@
 import { basename } from 'node:path'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
-import { openAnswerer } from '../../../estimators/predict/open-answerer.ts'
+import { openAnswerer } from '../../../workflows/predict/open-answerer.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
 import { evaluateAtSites } from '../../../sites/coordinator/evaluate-at-sites.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import type { EvaluateFlags } from './evaluate.ts'
-import { reportEvaluation, reportPath } from './report-evaluation.ts'
+import { type EvaluateFlags, evaluationOf, reportPath } from '../../../workflows/evaluate/evaluation.ts'
+import type { GroupFlags } from '../../options/group-flags.ts'
+import { printEvaluation } from './print-evaluation.ts'
+
+type GroupEvaluation = Pick<EvaluateFlags, 'timeoutMs' | 'out' | 'target'> & GroupFlags & { readonly test?: number }
 
 /** Runs `tutti evaluate --group`. */
-export async function evaluateGroup(from: string, table: string | undefined, flags: EvaluateFlags, context: CommandContext): Promise<void> {
+export async function evaluateGroup(
+  from: string,
+  table: string | undefined,
+  flags: GroupEvaluation,
+  context: CommandContext,
+): Promise<void> {
   const { output } = context
   const { test, epsilon, timeoutMs } = flags
   const source = findModelToUse('evaluate', from)
@@ -29,5 +37,5 @@ export async function evaluateGroup(from: string, table: string | undefined, fla
     origin: `The model ${basename(from)} was scored on ${rowsText}`,
     meanOf: facts.test > 0 ? 'the other rows' : 'these rows',
   }
-  reportEvaluation(findings, frame, { model: opened.answerer.name, group: flags.group, ...facts, report }, output)
+  printEvaluation(evaluationOf(findings, frame, { model: opened.answerer.name, group: flags.group, ...facts, report }), output)
 }

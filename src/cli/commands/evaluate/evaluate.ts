@@ -2,29 +2,15 @@ import type { Command } from 'commander'
 import { ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
-import { type GroupFlags, refuseAtSites } from '../../options/group-flags.ts'
+import { refuseAtSites } from '../../options/group-flags.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { asErrorOf } from '../../terminal/failure.ts'
-import { flagOf } from '../../terminal/output.ts'
 import { argument, numberIn, parseCount, parseSize } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
-import type { FileReading } from '../../../estimators/predict/file-reading.ts'
 import { addOptions } from '../../options/run-options.ts'
 import { workerFlags } from '../predict/worker-flags.ts'
 import { addDeviceFlags } from '../../options/device-flags.ts'
-import type { DeviceChoice } from '../../../nn/device-choice.ts'
-
-/** The flags of `tutti evaluate`. */
-export interface EvaluateFlags extends Omit<FileReading, 'device'>, GroupFlags, DeviceChoice {
-  readonly test?: number
-  readonly timeoutMs?: number
-  readonly weight?: string
-  readonly out?: string
-  readonly rows?: number
-  readonly generate?: boolean
-  readonly tokens?: number
-  readonly saveRows?: boolean
-}
+import { flagOf } from '../../../workflows/flags.ts'
+import { workflowFlags } from '../../options/workflow-flags.ts'
 
 /** `tutti evaluate` scores a saved model on rows whose targets are known. */
 export const addEvaluate: AddCommand = (program, context) => {
@@ -93,6 +79,7 @@ async function evaluate(from: string, file: string | undefined, command: Command
   if (foreign) throw new ConfigError(`${flagOf(foreign)}: it applies only to the rows of a group (add --group, or leave it out)`)
   if (file === undefined) throw new ConfigError('evaluate: there are no rows to score — expected a file after the model, or --group')
   await (await import('../../files/workers-ahead.ts')).startWorkersAhead([file], command.opts())
-  const { runEvaluate } = await import('./run-evaluate.ts')
-  await runEvaluate(from, file, command, context).catch((error: unknown) => Promise.reject(asErrorOf('evaluate', error, '--keep')))
+  const { evaluateModel } = await import('../../../workflows/evaluate/evaluate-model.ts')
+  const { printEvaluation } = await import('./print-evaluation.ts')
+  printEvaluation(await evaluateModel(from, file, workflowFlags(command), context), context.output)
 }

@@ -8,7 +8,7 @@ import type { PartitionSpec } from '../../../engine/job/job.ts'
 import { readConfig, readRun } from '../../../engine/records/run-folder.ts'
 import { scoreTitle } from '../../../engine/records/run-score.ts'
 import { label } from '../../../estimators/explain/effect-text.ts'
-import { repeatFit } from '../../../estimators/workflow/repeat-fit.ts'
+import { repeatFit } from '../../../workflows/fit/repeat-fit.ts'
 import { ownersOfFit, ownersOfRun, planContributions, refuse, requireSplittable } from '../../../experiments/worker-contributions.ts'
 import { hasGivenHash } from '../../../run/launch/same-rows.ts'
 import { requireNamedCode } from '../../../run/user-code/named-code.ts'
@@ -16,18 +16,21 @@ import { settingsFile } from '../../files/record-folder.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
-import { showLongWork } from '../../terminal/progress.ts'
 import { formatTable, wrapText } from '../../terminal/table.ts'
-import { loadForFit } from '../fit/fit-data.ts'
+import { loadForFit } from '../../../workflows/fit/read-for-fit.ts'
 import { asksForSearch, type FitFlags, shared, workflowTask } from '../fit/fit-flags.ts'
 import { optionsOf } from '../fit/run-fit.ts'
 import { loadAgain } from '../run/run.ts'
 import { recallSettings } from '../run/saved-settings.ts'
-import type { Explaining } from './explaining.ts'
-import { workerPicture } from './pictures.ts'
+import type { Explaining } from '../../../workflows/explain/explaining.ts'
+import { workerPicture } from '../../../workflows/explain/pictures.ts'
 import { effectColumns, sizeText } from './wording.ts'
+import { showLongWork } from '../../../workflows/caller.ts'
+import type { ExplainCommandFlags } from './explain.ts'
+import type { Output } from '../../terminal/output.ts'
+import { forWorkflow } from '../../options/workflow-flags.ts'
 
-type Asked = Pick<Explaining, 'flags' | 'output' | 'signal' | 'target' | 'table'>
+type Asked = Pick<Explaining, 'signal' | 'target' | 'table'> & { readonly flags: ExplainCommandFlags; readonly output: Output }
 
 export async function explainWorkers(dir: string, asked: Asked): Promise<void> {
   const { flags, output, target, table } = asked
@@ -93,7 +96,7 @@ async function openOwners(dir: string, { flags, output, signal }: Asked) {
   requireSplittable(record, system)
   if (fit) {
     const options = await optionsOf(fit.flags, present({ workers, fabric, seed: settings.seed }))
-    const table = await loadForFit(fit.flags, settings, options, output)
+    const table = await loadForFit(fit.flags.data, forWorkflow(settings), options, output)
     if (!hasFingerprint(table, fit.fingerprint)) refuse(`${table.name} has changed since the fit — expected the same rows (fit again)`)
     const again = (await repeatFit(table, { ...options, signal })) ?? refuse('the fit has no score to split, because it held out no rows')
     return { ...again, ...ownersOfFit(record, system, again.train) }

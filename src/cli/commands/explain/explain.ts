@@ -1,31 +1,21 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { exactFlag } from '../../../data/cell-text.ts'
-import { fabricNames, type FabricName } from '../../../fabric/launch.ts'
-import type { Method } from '../../../estimators/explain/split-rows.ts'
+import { fabricNames } from '../../../fabric/launch.ts'
 import { tableEndings } from '../../../data/tables/table-format.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import { addOptions, workerOptions } from '../../options/run-options.ts'
-import type { FileReading } from '../../../estimators/predict/file-reading.ts'
+import { asErrorOf } from '../../../workflows/flags.ts'
+import { type ExplainFlags, usualTop } from '../../../workflows/explain/explaining.ts'
 
 /** The flags of `tutti explain`. */
-export interface ExplainFlags extends FileReading {
-  readonly output?: string
+export interface ExplainCommandFlags extends ExplainFlags {
   readonly by?: 'worker'
   readonly trainings?: number
   readonly system?: string
   readonly model?: string
-  readonly class?: string
-  readonly background?: string
-  readonly method?: Method
-  readonly rows?: number
-  readonly exact?: boolean
-  readonly top: number
-  readonly workers?: number | 'auto'
-  readonly fabric?: FabricName
 }
 
 const examples = `
@@ -69,7 +59,7 @@ export const addExplain: AddCommand = (program, context) => {
       argument(parseOneOf(['treeshap', 'linear', 'ig', 'shapley'])),
     )
     .option('--rows <n>', 'explain only the first n rows (default: 5; all for a table and for --json)', count)
-    .option('--top <k>', 'number of columns to show', count, 8)
+    .option('--top <k>', 'number of columns to show', count, usualTop)
     .option('--keep <column>', 'column that identifies a row, such as an id: name, or number from 0; may be repeated', repeatable(String))
     .option(...exactFlag)
     .option('--workers <n|auto>', 'number of workers, which divide the rows (default: 1)', (text) => (text === 'auto' ? text : count(text)))
@@ -85,7 +75,7 @@ export const addExplain: AddCommand = (program, context) => {
   addReadingFlags(command)
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
-    .action(async (from: string, file: string | undefined, flags: ExplainFlags) => {
+    .action(async (from: string, file: string | undefined, flags: ExplainCommandFlags) => {
       const typed = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
       const foreign = file ?? typed.find(({ long }) => !flagsOfBy.includes(long!))?.long
       if (flags.by && foreign) throw new ConfigError(`explain: --by worker does not use ${foreign} — expected only ${flagsOfBy.join(', ')}`)

@@ -1,47 +1,18 @@
 /** Explanations as text for the terminal. */
-import { isShare, label, levelText, quantityText, shapeText, valueText } from '../../../estimators/explain/effect-text.ts'
+import { isShare, label, levelText, quantityText, shapeText } from '../../../estimators/explain/effect-text.ts'
 import type { ClassName, Unit } from '../../../estimators/explain/model-outputs.ts'
 import type { Dependence } from '../../../estimators/explain/partial-dependence.ts'
 import type { Importance } from '../../../estimators/explain/permutation-importance.ts'
 import type { Method } from '../../../estimators/explain/split-rows.ts'
 import { formatCount, formatNumber } from '../../../base/text/format.ts'
+import type { FileRow } from '../../../workflows/explain/explain-rows.ts'
+import type { Explaining } from '../../../workflows/explain/explaining.ts'
 import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
-import type { FileRow } from './explain-file.ts'
-import type { Explaining } from './explaining.ts'
+import { headline, largestParts } from '../../../workflows/explain/row-parts.ts'
 
 const barLength = 14
 
 export const sizeText = (value: number, unit: Unit): string => (isShare(unit) ? `${(100 * value).toFixed(1)} points` : formatNumber(value))
-
-/** The row and its prediction: `Row 1 (id 17): predicted yes, with a probability of 83.0 %`. */
-export function headline({ row, kept = {}, predictedClass, class: explained, probability, prediction }: FileRow, unit: Unit): string {
-  const ids = Object.entries(kept).map(([name, text]) => `${label(name)} ${label(text)}`)
-  const name = `Row ${row + 1}${ids.length > 0 ? ` (${ids.join(', ')})` : ''}`
-  if (predictedClass === undefined)
-    return `${name}: ${unit === 'score' ? 'score' : 'predicted'} ${formatNumber(unit === 'log of target' ? Math.exp(prediction) : prediction)}`
-  if (probability === undefined) return `${name}: predicted ${label(predictedClass)}`
-  const link = explained === predictedClass ? ', with a probability of' : `; ${label(explained!)} has a probability of`
-  return `${name}: predicted ${label(predictedClass)}${link} ${levelText(probability, 'probability')}`
-}
-
-/** The contributions of the `top` columns with the largest ones, and then the sum of all others. */
-export function largestParts({ contributions }: FileRow, { flags, nameOf }: Explaining): { name: string; value: string; size: number }[] {
-  const sorted = contributions
-    .filter(({ contribution }) => contribution !== 0)
-    .sort((a, b) => Math.abs(b.contribution) - Math.abs(a.contribution))
-  const rest = sorted.length > flags.top + 1 ? sorted.splice(flags.top) : []
-  const others = {
-    name: `${formatCount(rest.length)} other columns`,
-    value: '',
-    size: rest.reduce((sum, part) => sum + part.contribution, 0),
-  }
-  const parts = sorted.map(({ column, value, contribution }) => ({
-    name: label(nameOf(column)),
-    value: valueText(value),
-    size: contribution,
-  }))
-  return rest.length > 0 ? [...parts, others] : parts
-}
 
 const bar = (size: number, largest: number): string => '█'.repeat(Math.round((barLength * Math.abs(size)) / (largest || 1)))
 

@@ -6,11 +6,13 @@ import { hasFingerprint } from '../../../data/fingerprint.ts'
 import { readConfig } from '../../../engine/records/run-folder.ts'
 import { withoutLogins } from '../../../fabric/broker/broker-url.ts'
 import { type RunSettings, settingsOf } from '../../options/run-options.ts'
-import { flagOf, type Output } from '../../terminal/output.ts'
+import type { Output } from '../../terminal/output.ts'
 import { seriesFlags } from '../forecast/flags.ts'
-import { loadForFit } from './fit-data.ts'
+import { loadForFit } from '../../../workflows/fit/read-for-fit.ts'
 import { type FitFlags, portable, shared } from './fit-flags.ts'
 import { optionsOf } from './run-fit.ts'
+import { flagOf } from '../../../workflows/flags.ts'
+import { forWorkflow } from '../../options/workflow-flags.ts'
 
 /**
  * Prints the model in `--out`, and writes a missing file of `--save`.
@@ -45,6 +47,7 @@ export async function showFinishedFit(flags: FitFlags, free: readonly string[], 
 
 async function rowsOf(flags: FitFlags, output: Output) {
   const settings = settingsOf(flags, shared) as RunSettings
-  if (!seriesFlags.some((name) => name in flags)) return await loadForFit(flags, settings, await optionsOf(flags, settings), output)
-  return await (await import('../forecast/fit-series.ts')).readSeries(flags, settings, output)
+  if (!seriesFlags.some((name) => name in flags))
+    return await loadForFit(flags.data, forWorkflow(settings), await optionsOf(flags, settings), output)
+  return await (await import('../forecast/fit-series.ts')).seriesOf(flags, settings, output)
 }

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { portableSource, remoteKind } from '../../../data/remote/remote-source.ts'
 import { readingOptions, runOptions, sharedFlags, tableOf } from '../../options/run-options.ts'
 import { isSystemFile } from '../../../run/user-code/named-code.ts'
-import type { WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
+import type { WorkflowOptions } from '../../../workflows/fit/workflow.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
 import type { DeviceChoice } from '../../../nn/device-choice.ts'
 

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { present } from '../../../base/present.ts'
-import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
+import { estimatorClasses } from '../../../estimators/choose-estimator.ts'
 import { deliverAfterRun, runNameOf } from '../../../sites/coordinator/deliver.ts'
 import { Group } from '../../../sites/coordinator/group.ts'
 import { runGroupWorkflow } from '../../../sites/coordinator/group-workflow.ts'

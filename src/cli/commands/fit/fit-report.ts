@@ -1,7 +1,6 @@
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Findings } from '../../../estimators/trust/report/findings.ts'
 import { type Column, formatTable, terminalWidth, wrapText } from '../../terminal/table.ts'
-import { accuracyScore, confusionMatrix } from '../../../data/metrics/classification.ts'
 import { classesReport, valuesReport } from '../../../data/metrics/report.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
 import { labelledRows } from '../../../data/rows/unlabelled.ts'
@@ -11,8 +10,8 @@ import { DBSCAN, GaussianMixture } from '../../../estimators/index.ts'
 import type { Scores } from '../../../estimators/trust/held-out-scores.ts'
 import { noiseText, siteScoreTable } from '../../../estimators/trust/site-findings.ts'
 import { warningText } from '../../../estimators/trust/warning.ts'
-import type { Cluster } from '../../../estimators/workflow/judge.ts'
-import type { Fitted } from '../../../estimators/workflow/workflow.ts'
+import type { Cluster } from '../../../workflows/fit/judge.ts'
+import type { Fitted } from '../../../workflows/fit/workflow.ts'
 import { ownersOf } from '../../../run/owners.ts'
 import { formatCount, formatSeconds, joinWords } from '../../../base/text/format.ts'
 import { padText, shortened, textWidth } from '../../../base/text/text-width.ts'
@@ -20,8 +19,9 @@ import type { Output } from '../../terminal/output.ts'
 import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
-import { type OrderScores, scoreDigits, scoresById } from '../../../estimators/trust/order-scores.ts'
+import { type OrderScores, scoreDigits } from '../../../estimators/trust/order-scores.ts'
 import { contentsOf } from '../../../estimators/model-contents.ts'
+import { orderFacts, scoreFacts, weightedPairs } from '../../../workflows/evaluate/score-facts.ts'
 
 /** A part of the result, as text and as keys of the JSON document. */
 export interface Section {
@@ -72,23 +72,19 @@ export function printFit(fit: Fitted, dir: string, output: Output, task: string 
 }
 
 function resultSection(fit: Fitted, isJson: boolean): Section {
-  if (fit.order) return orderSection(fit.order)
-  if (fit.scores) return scoreSection(fit.scores, isJson, fit.parts.weights !== undefined)
+  if (fit.order) return { text: orderText(fit.order), facts: orderFacts(fit.order) }
+  if (fit.scores) return { text: scoreText(fit.scores, fit.parts.weights !== undefined), facts: isJson ? scoreFacts(fit.scores) : {} }
   return clusterSection(fit)
 }
 
 /** The scores of a ranking or of new links. */
-export function orderSection(order: OrderScores): Section {
-  const { metrics, method, unit, size, interval } = order
+export function orderText({ metrics, method, baseline: title }: OrderScores): string {
   const table = formatTable(metrics, [
     { title: 'metric', value: ({ name }) => name },
     { title: 'model', value: ({ value }) => scoreDigits(value), align: 'right' },
-    { title: order.baseline, value: ({ baseline }) => scoreDigits(baseline), align: 'right' },
+    { title, value: ({ baseline }) => scoreDigits(baseline), align: 'right' },
   ])
-  return {
-    text: `${table}\n\n${wrapText(method)}`,
-    facts: { ...scoresById(order), interval, baseline: scoresById(order, 'baseline'), [unit]: size, method },
-  }
+  return `${table}\n\n${wrapText(method)}`
 }
 
 /** The verdict, and the columns that drive the target. */
@@ -117,39 +113,16 @@ function heading({ name, parts: { rule, train, test, all, weights }, seconds, sc
   return `${head}\n\nOn ${rule.kind === 'last' ? 'the last ' : ''}${formatCount(test.rows)} ${test.rows === 1 ? 'row that was' : 'rows that were'} held out${groups}:`
 }
 
-/** The JSON of a confusion matrix with more classes would exceed the length of a string. */
-const mostMatrixClasses = 7500
-
 /** The scores of a classifier or a regressor. */
-export function scoreSection(scores: Scores, isJson: boolean, isWeighted: boolean): Section {
-  const { interval, persons, noise } = scores
-  if (scores.task === 'values') {
-    const { r2, rootMeanSquaredError, meanAbsoluteError } = scores
-    return {
-      text: valuesReport(r2, rootMeanSquaredError, meanAbsoluteError).trimEnd(),
-      facts: { r2, rmse: rootMeanSquaredError, mae: meanAbsoluteError, interval, persons },
-    }
-  }
-  const { classes, cells, accuracy } = scores
-  // Each pair of a true and a predicted class becomes one row, with its count as the weight.
-  const given = [
-    cells.map(({ truth }) => classes[truth]!),
-    cells.map(({ predicted }) => classes[predicted]!),
-    { classes, sampleWeight: cells.map(({ rows }) => rows) },
-  ] as const
-  const confusion = isJson && classes.length <= mostMatrixClasses ? confusionMatrix(...given) : undefined
-  if (noise)
-    return {
-      text: wrapText(`The accuracy is probably ${intervalText(interval)} (95 % interval). ${noiseText(scores)}`),
-      facts: { accuracy, interval, persons, noise, classes, confusion },
-    }
+export function scoreText(scores: Scores, isWeighted: boolean): string {
+  if (scores.task === 'values') return valuesReport(scores.r2, scores.rootMeanSquaredError, scores.meanAbsoluteError).trimEnd()
+  if (scores.noise) return wrapText(`The accuracy is probably ${intervalText(scores.interval)} (95 % interval). ${noiseText(scores)}`)
   // Sums of weights would be printed with all their digits.
-  const text = classesReport(...given, terminalWidth()).replaceAll(
+  const text = classesReport(...weightedPairs(scores), terminalWidth()).replaceAll(
     / +(\d+\.\d{4,})$/gm,
     (_, sum: string) => ` ${Number(sum).toFixed(3).padStart(9)}`,
   )
-  const unit = isWeighted ? '\n\nThe support and the other counts are sums of weights, not numbers of rows.' : ''
-  return { text: text.trimEnd() + unit, facts: { accuracy: accuracyScore(...given), interval, persons, classes, confusion } }
+  return text.trimEnd() + (isWeighted ? '\n\nThe support and the other counts are sums of weights, not numbers of rows.' : '')
 }
 
 /** The most clusters that are printed. Noise is always printed. */

@@ -7,12 +7,11 @@ import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { lacking } from '../../files/record-folder.ts'
 import { parseSplit } from '../../../estimators/model-selection/split-rule.ts'
 import { requireNamedCode } from '../../../run/user-code/named-code.ts'
-import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-state.ts'
+import { fitStateFile, readFitState } from '../../../workflows/fit/fit-state.ts'
 import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group-flags.ts'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { flagOf } from '../../terminal/output.ts'
 import { argument, camelCase, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { addSeriesFlags, seriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
@@ -20,6 +19,7 @@ import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start
 import { addDeviceFlags } from '../../options/device-flags.ts'
 import { present } from '../../../base/present.ts'
 import { isPretrained } from '../../../engine/records/find-model.ts'
+import { flagOf } from '../../../workflows/flags.ts'
 
 /** From a tenth of a second to a week. */
 const minutes = numberIn({ min: 0.001, max: 10_080 })

@@ -1,32 +1,33 @@
-import { AbortError, ConfigError, errorFromJSON, errorToJSON, TuttiError } from '../../../base/errors.ts'
+import { AbortError, ConfigError, errorFromJSON, errorToJSON, reworded, TuttiError } from '../../../base/errors.ts'
 import { requireWritable } from '../../../base/files/replace-file.ts'
 import { lazyOf } from '../../../data/disk/lazy-tensor.ts'
 import type { MetricId } from '../../../estimators/automl/search-metrics.ts'
-import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
-import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
-import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
-import { runWorkflow } from '../../../estimators/workflow/run-workflow.ts'
-import type { Fitted, WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
+import { estimatorClasses } from '../../../estimators/choose-estimator.ts'
+import { hasCheckpoint } from '../../../workflows/fit/fit-state.ts'
+import { FittedFile } from '../../../workflows/fit/fitted-file.ts'
+import { runWorkflow } from '../../../workflows/fit/run-workflow.ts'
+import type { Fitted, WorkflowOptions } from '../../../workflows/fit/workflow.ts'
 import { defaultRunFolder } from '../../../run/launch/run-config.ts'
-import { nameOfData } from '../../files/load-data.ts'
+import { nameOfData } from '../../../workflows/read/load-data.ts'
 import { claimRunFolder } from '../../files/record-folder.ts'
 import { type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import type { CommandContext } from '../../terminal/context.ts'
-import { exitCodeOf, exitCodes, reworded } from '../../terminal/failure.ts'
+import { exitCodeOf, exitCodes } from '../../terminal/failure.ts'
 import { formatCount } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
 import { camelCase } from '../../terminal/parse.ts'
 import { present } from '../../../base/present.ts'
-import { loadForFit } from './fit-data.ts'
+import { loadForFit } from '../../../workflows/fit/read-for-fit.ts'
 import { FitDisplay } from './fit-display.ts'
 import { asksForSearch, type FitFlags, portable, shared, workflowTask } from './fit-flags.ts'
 import { printFit } from './fit-report.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { withHostWorkers } from '../../../estimators/automl/search-models.ts'
 import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
-import { requireTaskOptions } from '../../../estimators/workflow/task-options.ts'
+import { requireTaskOptions } from '../../../workflows/fit/task-options.ts'
+import { forWorkflow } from '../../options/workflow-flags.ts'
 
 /** Runs `tutti fit`: reads the data, runs the workflow of the library, and prints its result. */
 export async function runFit(flags: FitFlags, context: CommandContext): Promise<void> {
@@ -40,7 +41,12 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   await checkHostsOf(options, stop.signal)
   using clock = showStages(context)
   clock.enter('read')
-  const data = await loadForFit(flags, settings, { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) }, output)
+  const data = await loadForFit(
+    flags.data,
+    forWorkflow(settings),
+    { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) },
+    output,
+  )
   // With large data, the command reports its phases, and waits for a checkpoint after Ctrl-C.
   const isLarge = estimator !== undefined && lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)

@@ -7,23 +7,17 @@ import { present } from '../../../base/present.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { counted, formatNumber } from '../../../base/text/format.ts'
 import { stepText } from '../../../data/series/timeline.ts'
-import type { Ranked } from '../../../estimators/forecast/choose.ts'
-import { type ForecastResult, fitForecast } from '../../../estimators/forecast/fit-forecast.ts'
-import { type ForecastOptions, forecastChecks, notForForecasts } from '../../../estimators/forecast/forecast-options.ts'
+import { type ForecastResult, fitForecast } from '../../../workflows/forecast/fit-forecast.ts'
+import { type ForecastOptions, forecastChecks, notForForecasts } from '../../../workflows/forecast/forecast-options.ts'
 import type { Dataset } from '../../../data/dataset.ts'
-import { columnPlaces } from '../../../data/preprocessing/column-places.ts'
-import { onlyInFolders } from '../../../data/readers/folder-columns.ts'
-import { findReader } from '../../../data/readers/find-reader.ts'
 import { pick } from '../../../engine/records/pick.ts'
-import { headerOf } from '../../../estimators/predict/kept-columns.ts'
-import { fitStateFile, rulesOfFit } from '../../../estimators/workflow/fit-state.ts'
-import { FittedFile } from '../../../estimators/workflow/fitted-file.ts'
-import { withTableFlags, withTableFlagsIn } from '../../options/table-flags.ts'
+import { fitStateFile } from '../../../workflows/fit/fit-state.ts'
+import { FittedFile } from '../../../workflows/fit/fitted-file.ts'
+import { withTableFlags, withTableFlagsIn } from '../../../workflows/read/table-flags.ts'
 import type { Output } from '../../terminal/output.ts'
 import { seriesFlags } from './flags.ts'
-import { metrics, whyNotFirst } from '../../../estimators/forecast/scores.ts'
-import { estimatorClasses } from '../../../estimators/workflow/choose-estimator.ts'
-import { noteAssumptions, pathOfTable, readUserFile } from '../../files/load-data.ts'
+import { metrics, type Ranked, whyNotFirst } from '../../../estimators/forecast/scores.ts'
+import { estimatorClasses } from '../../../estimators/choose-estimator.ts'
 import { type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { lateProgress } from '../../terminal/progress.ts'
@@ -36,6 +30,7 @@ import type { RunEvent } from '../../../run/options/events.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { checkHostsOf } from '../../../run/launch/check-hosts-of.ts'
+import { readSeries } from '../../../workflows/forecast/read-series.ts'
 
 /** Runs `tutti fit --time`. */
 export async function fitSeries(flags: FitFlags, command: Command, context: CommandContext): Promise<void> {
@@ -50,7 +45,7 @@ export async function fitSeries(flags: FitFlags, command: Command, context: Comm
   await checkHostsOf(spreadOf(settings))
   using clock = showStages(context)
   clock.enter('read')
-  const table = await readSeries(flags, settings, output)
+  const table = await seriesOf(flags, settings, output)
 
   using stop = interrupts().listen()
   using progress = lateProgress(output, { title: 'forecast', unit: 'fits' })
@@ -90,33 +85,8 @@ function optionsOf(flags: FitFlags, settings: RunSettings): ForecastOptions {
   return { ...own, estimators, set: Object.fromEntries(flags.set ?? []), ...spreadOf(settings), ...present({ seed: settings.seed }) }
 }
 
-/** Reads the columns of `--by`, and times in the names of folders, as exact text. */
-export async function readSeries(flags: FitFlags, given: RunSettings, output: Output): Promise<Dataset> {
-  const { by = [], time } = optionsOf(flags, given)
-  const { query: _, ...settings } = { ...given, rowRules: rulesOfFit(flags.resume) }
-  const path = await pathOfTable(flags.data, given, output)
-  const needsHeader = by.length > 0 || onlyInFolders(path, [], time.split(',')).length > 0
-  // If the header cannot be read, the reader below says why.
-  const header = needsHeader ? await headerOf(path, pick(settings, 'sheet', 'headerRow', 'encoding')).catch(() => []) : []
-  const keys = columnPlaces(
-    header,
-    [by].flat().map((name) => ({ name })),
-  ).flatMap((place) => header[place]?.name ?? [])
-  const stored = header.map(({ name }) => name)
-  keys.push(...onlyInFolders(path, stored, [by, time.split(',')].flat()))
-  const inUtc = 'zones' in (await findReader(path)).options && ({ zones: 'utc' } as const)
-  const table = await readUserFile(
-    path,
-    { dtype: 'float64', ...settings, ...inUtc, ...(keys.length > 0 && { keys }), task: 'values' },
-    output,
-  )
-  // The fit says itself how it reads numbers as times, and its dates do not become numbers.
-  const assumed =
-    table.assumed?.filter(
-      ({ text }) => !(text.includes(`(${time})`) && /stay numbers|has dates: they are read as days since 1970-01-01$/.test(text)),
-    ) ?? []
-  await noteAssumptions({ ...table, assumed }, 'values', output)
-  return table
+export function seriesOf(flags: FitFlags, settings: RunSettings, output: Output): Promise<Dataset> {
+  return readSeries(flags.data, settings, { ...optionsOf(flags, settings), ...present({ resume: flags.resume }) }, output)
 }
 
 type Paths = Readonly<{ dir: string; path: string; saved: string | undefined; plans: string }>

@@ -1,8 +1,8 @@
 import { shellWord } from '../../../base/text/shell-word.ts'
 import { networkText } from '../../options/parse-experiment.ts'
 import { planOptions, type PlanSettings } from './plan-options.ts'
-import { cellsText } from '../../options/table-flags.ts'
-import { flagOf } from '../../terminal/output.ts'
+import { cellsText } from '../../../workflows/read/table-flags.ts'
+import { flagOf } from '../../../workflows/flags.ts'
 
 /** The command that runs a system with the options that it was planned with. */
 export function commandFor(system: string, { network, ...settings }: PlanSettings, systemOptions: object = {}): string {

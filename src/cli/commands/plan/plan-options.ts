@@ -6,13 +6,13 @@ import {
   networks,
   ofTrain,
   readingOptions,
-  type ReadingSettings,
   type RunOption,
   type RunSettings,
   sharedFlags,
   tableOf,
   taskOfRun,
 } from '../../options/run-options.ts'
+import type { ReadingSettings } from '../../../workflows/read/reading-settings.ts'
 
 const { rows, spreading, training } = sharedFlags
 

@@ -4,18 +4,20 @@ import { ConfigError } from '../../../base/errors.ts'
 import { type PlannerName, plannerNames } from '../../../nn/planners/table.ts'
 import { requirePlannable, showMeasuring } from '../../options/chosen-system.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { isTrained, refuseFineTuning } from '../run/fine-tune.ts'
-import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions } from '../run/load-workload.ts'
+import { isTrained, refuseFineTuning } from '../../../workflows/run/fine-tune.ts'
+import { defaultModelOf, type Loaded, loadListed, loadOwn } from '../../../workflows/run/load-workload.ts'
 import { plannedHosts, planOptions, type PlanSettings } from './plan-options.ts'
 import { commandFor } from './command-for.ts'
 import { formatBytes, formatCount, formatPercent, formatRatio, formatSeconds } from '../../../base/text/format.ts'
 import { formatLayers } from './layer-plan.ts'
-import { flagOf, type Output } from '../../terminal/output.ts'
+import type { Output } from '../../terminal/output.ts'
 import { networkText } from '../../options/parse-experiment.ts'
 import { parseOneOf } from '../../terminal/parse.ts'
-import { addOptions, refuseForListed, type RunOption, type Settings, settingsOf } from '../../options/run-options.ts'
+import { addOptions, ownOptions, type RunOption, type Settings, settingsOf } from '../../options/run-options.ts'
 import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
-import { workloadOptions } from '../../options/workload-options.ts'
+import { ownSettingsOf, workloadOptions } from '../../options/workload-options.ts'
+import { flagOf } from '../../../workflows/flags.ts'
+import { refuseForListed } from '../../../workflows/read/reading-settings.ts'
 
 const examples = `
 Examples:
@@ -101,12 +103,12 @@ async function loadPlanned(given: PlanSettings, output: Output): Promise<Loaded>
   const { workload: id, data } = given
   if (id !== undefined && data !== undefined)
     throw new ConfigError(`plan: --data and --workload exclude each other — expected one of them, got ${data} and ${id}`)
-  const model = given.model ?? (data === undefined ? '' : await defaultModelOf(given))
+  const model = given.model ?? (data === undefined ? '' : await defaultModelOf(ownSettingsOf(given)))
   if (data === undefined || !isTrained(model)) refuseFineTuning({ ...given, model })
   if (data !== undefined) {
     // Without hosts, the workers are imagined, so they cannot read the rows.
     const { workers: _workers, fabric: _fabric, network: _network, ...reading } = given
-    return loadOwn({ ...reading, model }, undefined, output)
+    return loadOwn(ownSettingsOf({ ...reading, model }), output)
   }
   if (id === undefined)
     throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist, or --data with your own file')

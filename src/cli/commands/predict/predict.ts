@@ -3,23 +3,18 @@ import { exactFlag } from '../../../data/cell-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { tableEndings } from '../../../data/tables/table-format.ts'
-import type { AddCommand } from '../../terminal/context.ts'
+import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { argument, numberIn, parseCount, repeatable } from '../../terminal/parse.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import { addReadingFlags } from './reading-flags.ts'
 import { addTextFlags } from './text-flags.ts'
-import type { FileReading } from '../../../estimators/predict/file-reading.ts'
-import type { ModelFlags } from './model-flags.ts'
+import { usualBatchSize } from '../../../workflows/predict/file-reading.ts'
 import { addOptions } from '../../options/run-options.ts'
 import { workerFlags } from './worker-flags.ts'
 import { addDeviceFlags } from '../../options/device-flags.ts'
-
-/** The flags of `tutti predict`. */
-export interface PredictOptions extends Omit<FileReading, 'text' | 'batchSize' | 'device'>, ModelFlags {
-  readonly keepAll?: boolean
-  readonly output?: string
-  readonly exact?: boolean
-}
+import type { PredictFlags } from '../../../workflows/predict/predict-files.ts'
+import { counted, formatCount, formatSeconds } from '../../../base/text/format.ts'
+import { workflowFlags } from '../../options/workflow-flags.ts'
 
 /** `tutti predict` predicts the rows of files with a trained model. */
 export const addPredict: AddCommand = (program, context) => {
@@ -66,7 +61,7 @@ export const addPredict: AddCommand = (program, context) => {
       '--batch-size <n>',
       'maximum rows to compute at once; unless this is set, a pretrained model takes 16 texts or 4 images, and a GPU as many as suit the model',
       argument(parseCount),
-      256,
+      usualBatchSize,
     )
     .option('--min-score <x>', 'lowest score of a predicted box, from 0 to 1 (default: 0.3)', numberIn({ min: 0, max: 1 }))
     .option('--top <k>', 'number of most likely classes per row, or of new links for each node of the file', argument(parseCount), 1)
@@ -88,13 +83,19 @@ export const addPredict: AddCommand = (program, context) => {
         '  tutti predict hf:sentence-transformers/all-MiniLM-L6-v2 reviews.csv --text text -o vectors.csv\n' +
         '  tutti predict hf:distilbert/distilgpt2 --input "Once upon a time" --tokens 20',
     )
-    .action(async (from: string, files: string[], options: PredictOptions) => {
-      if (options.input && (files.length > 0 || (options.keep ?? options.text) !== undefined))
-        throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')
-      const typed = Object.keys(options).filter((name) => command.getOptionValueSource(name) === 'cli')
-      // These modules are imported late, so that `--help` is fast.
-      await (await import('../../files/workers-ahead.ts')).startWorkersAhead(files, command.opts())
-      const { runPredict } = await import('./run-predict.ts')
-      await runPredict(from, files, { ...options, typed }, command, context)
-    })
+    .action((from: string, files: string[]) => predict(from, files, workflowFlags(command), context))
+}
+
+async function predict(from: string, files: readonly string[], flags: PredictFlags, context: CommandContext): Promise<void> {
+  const { output } = context
+  if (flags.input && (files.length > 0 || (flags.keep ?? flags.text) !== undefined))
+    throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')
+  // These modules are imported late, so that `--help` is fast.
+  await (await import('../../files/workers-ahead.ts')).startWorkersAhead(files, flags)
+  const { predictFiles } = await import('../../../workflows/predict/predict-files.ts')
+  const print = output.json ? undefined : (lines: string) => output.print(lines)
+  const result = await predictFiles(from, files, { ...flags, print, isTerminal: output.stdout.isTTY === true }, context)
+  const { rows, seconds } = result
+  const written = seconds === undefined ? counted(rows, 'forecast') : `${formatCount(rows)} predictions in ${formatSeconds(seconds)}`
+  if (output.json || flags.output !== undefined) output.result(result, () => `${flags.output}: ${written}`)
 }

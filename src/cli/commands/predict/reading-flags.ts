@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { argument, parseCells, parseNumber, parseOneOf } from '../../terminal/parse.ts'
-import { layoutFlags } from '../../../estimators/predict/file-reading.ts'
+import { layoutFlags } from '../../../workflows/predict/file-reading.ts'
 
 /** Adds the flags for reading files, except `--keep`, which each command describes in its own way. */
 export function addReadingFlags(command: Command): Command {

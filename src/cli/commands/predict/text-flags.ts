@@ -1,25 +1,7 @@
 import type { Command } from 'commander'
 import { argument, parseCount, parseNotNegative, parseWhole, repeatable } from '../../terminal/parse.ts'
 
-/** The flags for models that read texts. */
-export interface TextFlags {
-  readonly text?: string
-  readonly input?: readonly string[]
-  readonly maxTokens?: number
-  readonly tokens?: number
-  readonly temperature?: number
-  readonly topK?: number
-  readonly seed?: number
-  readonly template?: boolean
-}
-
-/** The flags that apply only to a model that generates text. */
-export const generationFlags = ['tokens', 'temperature', 'topK', 'seed', 'template'] as const
-
-/** The names of all {@link TextFlags}. */
-export const textFlags = ['text', 'input', 'maxTokens', ...generationFlags] as const
-
-/** Adds the {@link TextFlags}. @param readsFiles - Also add those that say where the texts are */
+/** Adds the flags for models that read texts. @param readsFiles - Also add those that say where the texts are */
 export function addTextFlags(command: Command, readsFiles = true): Command {
   if (readsFiles)
     command

@@ -6,7 +6,7 @@ import { importUserModule } from '../../../run/user-code/user-module.ts'
 import type { AgentWorkload } from '../../../experiments/workloads/workload.ts'
 import { hiddenUnitsOf } from '../../../experiments/workloads/own-defaults.ts'
 import type { RunOption, RunSettings } from '../../options/run-options.ts'
-import { flagOf } from '../../terminal/output.ts'
+import { flagOf } from '../../../workflows/flags.ts'
 
 /**
  * The workload with the model of `--model`, if it is given.

@@ -4,7 +4,8 @@ import { anySteps, type Preflight } from '../../../engine/records/record.ts'
 import { replacementText } from '../../../engine/records/run-outcome.ts'
 import { counted, formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
-import { createProgress, type Progress } from '../../terminal/progress.ts'
+import { createProgress } from '../../terminal/progress.ts'
+import type { Progress } from '../../../workflows/caller.ts'
 
 type StepEvent = Extract<RunEvent, { type: 'step' }>
 

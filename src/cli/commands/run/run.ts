@@ -12,7 +12,7 @@ import { animationFile, readRun, readSummary, RunFolder } from '../../../engine/
 import { namedSlots } from '../../../fabric/mpi/named-hosts.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../engine/checkpoint/checkpoint.ts'
-import { hasCheckpoint } from '../../../estimators/workflow/fit-state.ts'
+import { hasCheckpoint } from '../../../workflows/fit/fit-state.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { present } from '../../../base/present.ts'
 import { pathOption } from '../../files/declared-paths.ts'
@@ -25,26 +25,17 @@ import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
-import { isTrained, refuseFineTuning } from './fine-tune.ts'
-import { ownWorkloadId } from './model-flag.ts'
+import { isTrained, refuseFineTuning } from '../../../workflows/run/fine-tune.ts'
+import { ownWorkloadId } from '../../../workflows/run/model-flag.ts'
 import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import type { Section } from '../fit/fit-report.ts'
 import { RunDisplay } from './run-display.ts'
-import {
-  addOptions,
-  isTextTask,
-  refuseForListed,
-  type RunSettings,
-  runOptions,
-  settingsOf,
-  settingsOver,
-  spreadOf,
-} from '../../options/run-options.ts'
+import { addOptions, ownOptions, runOptions, type RunSettings, settingsOf, settingsOver, spreadOf } from '../../options/run-options.ts'
 import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
 import { requireNamedCode } from '../../../run/user-code/named-code.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { systemNamed } from '../../options/user-system.ts'
-import { workloadOptions } from '../../options/workload-options.ts'
+import { ownSettingsOf, workloadOptions } from '../../options/workload-options.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
 import { hasSettings, recallSettings, rememberSettings, resumeCommand } from './saved-settings.ts'
 import { withWhatIsSaved } from './what-is-saved.ts'
@@ -53,8 +44,9 @@ import { usesMpi } from '../../../fabric/launch.ts'
 import { showStages } from '../../terminal/show-stages.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
 import { fabricOf, choosesOnHosts } from '../../../fabric/host-choice.ts'
-import { defaultModelOf, type Loaded, loadListed, loadOwn, ownOptions, type WorkloadCheck } from './load-workload.ts'
+import { defaultModelOf, type Loaded, loadListed, loadOwn, type WorkloadCheck } from '../../../workflows/run/load-workload.ts'
 import { ofClasses } from '../../../estimators/model-contents.ts'
+import { refuseForListed } from '../../../workflows/read/reading-settings.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
 const rates = fineTuning.learningRates
@@ -154,8 +146,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     return noteInterrupt(record, dir, context)
   }
   refuseEpsilon(settings)
-  const isFineTuning = settings.data !== undefined && isTrained(settings.model)
-  if (!isFineTuning) refuseFineTuning(settings)
+  if (settings.data === undefined || !isTrained(settings.model)) refuseFineTuning(settings)
   const isAutomatic = settings.system === automatic
   const system = await namedSystem(settings)
   const listed = settings.data === undefined ? await namedWorkload(api, settings, system) : undefined
@@ -174,9 +165,10 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   }
   using clock = showStages(context)
   clock.enter('read')
-  const { workload, data, model, hasFiles } = await (listed
+  const { workload, data, model, hasProfile, files } = await (listed
     ? loadListed(listed, settings, output, checkRoom)
-    : loadOwn(settings, system, output, checkRoom))
+    : loadOwn(ownSettingsOf(settings, system), output, checkRoom))
+  using _files = files
   clock.enter('prepare')
   const options = listedOptions ?? workloadOptions(settings, api.resumedWorkload(workload, flags.resume))
   const known = isAutomatic
@@ -226,8 +218,8 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
     })
   display.close()
   clock.enter('report')
-  if (!listed && !isFineTuning && !hasFiles && !isTextTask(settings)) {
-    const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')
+  if (hasProfile) {
+    const { describeNetworkRows } = await import('../../../workflows/fit/describe-rows.ts')
     describeNetworkRows(dir, data, (text) => output.note(text))
   }
   const stages = clock.times()
@@ -235,7 +227,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   if (hasStepped) writeFailure(() => new RunFolder(dir).addStages(stages))
   printRun({ ...record, summary: { ...record.summary, stages } }, dir, output)
   if (!listed && data.classes && !output.json) output.note(`the model contains ${ofClasses}`)
-  if (hasFiles && record.summary.score?.rows !== undefined)
+  if (files && record.summary.score?.rows !== undefined)
     output.note(`${join(dir, 'report.html')} has the scores (tutti evaluate --save-rows also shows the worst mistakes)`)
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)
@@ -287,7 +279,7 @@ async function namedWorkload(api: Api, settings: RunSettings, system: AnySystem 
 export async function loadAgain(settings: RunSettings, system: AnySystem, output: Output): Promise<Loaded> {
   const api = await apiLayer()
   if (settings.data === undefined) return loadListed(api.findWorkload(settings.workload ?? homeOf(system)), settings, output)
-  return loadOwn(settings, system, output)
+  return loadOwn(ownSettingsOf(settings, system), output)
 }
 
 /** The system of `--system`, unless tutti chooses it. */
@@ -317,7 +309,7 @@ async function gatherSettings(flags: RunFlags, output: Output): Promise<RunSetti
       `run: --${one} and --${other} exclude each other — expected --${one} or --${other}, got ${settings[one]} and ${settings[other]}`,
     )
   if (data === undefined || settings.group !== undefined) return settings
-  return { model: settings.model ?? (await defaultModelOf(settings, await namedSystem(settings))), ...settings }
+  return { model: settings.model ?? (await defaultModelOf(ownSettingsOf(settings, await namedSystem(settings)))), ...settings }
 }
 
 /** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */

@@ -11,7 +11,7 @@ import { headOf, upgraded } from '../../../stored/format.ts'
 import { notResumable, settingsFile, settingsText } from '../../files/record-folder.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import { isSystemFile, unnamedCode } from '../../../run/user-code/named-code.ts'
-import { isTrained } from './fine-tune.ts'
+import { isTrained } from '../../../workflows/run/fine-tune.ts'
 
 /** Saves the settings in the run folder, which must exist, so that `--resume` needs no other flag. */
 export function rememberSettings(dir: string, settings: RunSettings): void {

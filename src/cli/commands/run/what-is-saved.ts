@@ -1,6 +1,5 @@
-import { TuttiError } from '../../../base/errors.ts'
+import { reworded, TuttiError } from '../../../base/errors.ts'
 import type { RunRecord } from '../../../engine/records/record.ts'
-import { reworded } from '../../terminal/failure.ts'
 import { resumeCommand } from './saved-settings.ts'
 
 /** The error codes of runs that ended because a worker was lost or timed out. */

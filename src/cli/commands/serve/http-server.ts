@@ -6,7 +6,7 @@ import { unescape as unescaped } from 'node:querystring'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { brief } from '../../../base/text/fault-text.ts'
 import { formatBytes } from '../../../base/text/format.ts'
-import { asErrorOf } from '../../terminal/failure.ts'
+import { asErrorOf } from '../../../workflows/flags.ts'
 
 /** The keys have a method and a path, such as `POST /predict`. */
 export type Routes = Readonly<Record<string, (body: Buffer, request: IncomingMessage) => unknown>>

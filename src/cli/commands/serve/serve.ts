@@ -1,11 +1,11 @@
 import { pathArgument } from '../../files/declared-paths.ts'
-import { asErrorOf } from '../../terminal/failure.ts'
 import { argument, integerIn, numberIn, parseCount } from '../../terminal/parse.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { addForecastFlags } from '../forecast/flags.ts'
 import { addTextFlags } from '../predict/text-flags.ts'
-import type { ModelFlags } from '../predict/model-flags.ts'
+import type { ModelFlags } from '../../../workflows/predict/model-flags.ts'
 import { addDeviceFlags } from '../../options/device-flags.ts'
+import { asErrorOf } from '../../../workflows/flags.ts'
 
 /** The flags of `tutti serve`. */
 export interface ServeFlags extends ModelFlags {

@@ -2,7 +2,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { isAddress } from '../../../base/text/address.ts'
 import { pathArgument } from '../../files/declared-paths.ts'
-import { nameOfData } from '../../files/load-data.ts'
+import { nameOfData } from '../../../workflows/read/load-data.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { repeatable } from '../../terminal/parse.ts'
 

@@ -1,11 +1,12 @@
 import { restartText } from '../../../engine/records/run-outcome.ts'
 import { listed, shownText } from '../../../base/text/fault-text.ts'
 import type { StreamEvent, StreamProgress, StreamRun } from '../../../run/stream/stream-spec.ts'
-import { withTableFlags } from '../../options/table-flags.ts'
+import { withTableFlags } from '../../../workflows/read/table-flags.ts'
 import { counted, formatCount, formatMetric, formatNumber } from '../../../base/text/format.ts'
 import { Output } from '../../terminal/output.ts'
-import { createProgress, type Progress } from '../../terminal/progress.ts'
+import { createProgress } from '../../terminal/progress.ts'
 import { ofClasses } from '../../../estimators/model-contents.ts'
+import type { Progress } from '../../../workflows/caller.ts'
 
 /** Replaces the options of `stream` in a message with flags. */
 export function withStreamFlags(text: string): string {

@@ -9,6 +9,7 @@ import type { ReadContext } from '../../../data/read-context.ts'
 import { ConfigError, DataError, messageOf } from '../../../base/errors.ts'
 import { isSwitchedOn, tokenFile } from './hub-cache.ts'
 import { isCommit } from './names.ts'
+import { warn } from '../../../base/warn.ts'
 
 /** The checksum and the size that the hub states for a file. */
 interface Content {
@@ -86,8 +87,7 @@ export class HubClient {
       const expected = `${sizeBytes === undefined ? 'a file' : `${sizeBytes} bytes`}${checksum ? ` with the checksum ${checksum}` : ''}`
       throw new DataError(faultText(`model: ${subject} could not be downloaded`, expected, reasons[0], 'check the network, and try again'))
     }
-    if (checksum === undefined)
-      process.emitWarning(`model: ${subject} is not verified, because ${this.endpoint.host} sent no checksum`, 'TuttiWarning')
+    if (checksum === undefined) warn(`model: ${subject} is not verified, because ${this.endpoint.host} sent no checksum`)
   }
 
   /** The error for a model or revision that the hub does not hand out. */

@@ -10,6 +10,7 @@ import { HubCache, isSwitchedOn, nameWithoutChecksum } from './hub-cache.ts'
 import { damageOf, HubClient, HubUnavailable } from './hub-client.ts'
 import type { ModelFolder } from './model-folder.ts'
 import { type HubName, hubPrefix } from './names.ts'
+import { warn } from '../../../base/warn.ts'
 
 /** A model also loads if these files cannot be fetched, because Python does not always cache them. */
 const optionalFiles =
@@ -85,7 +86,7 @@ export async function openHubModel({ repository, revision }: HubName, context: R
     // The user may have edited the settings on purpose.
     const isEdited = name.endsWith('.json') && objectIn(await readFile(path, 'utf8')) !== undefined
     const found = isEdited ? path : await ask(what, useFolder, (hub) => fetchFile(hub, name))
-    process.emitWarning(`model: ${what}${isEdited ? ` (delete ${path} to get the original)` : ', so it was fetched again'}`, 'TuttiWarning')
+    warn(`model: ${what}${isEdited ? ` (delete ${path} to get the original)` : ', so it was fetched again'}`)
     return found
   }
 
@@ -102,7 +103,7 @@ export async function openHubModel({ repository, revision }: HubName, context: R
       // Without the hub, a file that was never downloaded cannot be told from one that does not exist. A guess could change the predictions.
       if (!hasSubstitute && !optionalFiles.test(name)) throw error
       if (!offlineBy || usualFiles.includes(name))
-        process.emitWarning(`model: ${fullName} is read without ${name}, which is not in the cache and cannot be fetched`, 'TuttiWarning')
+        warn(`model: ${fullName} is read without ${name}, which is not in the cache and cannot be fetched`)
       return undefined
     }
   }

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream'
 import type { Piece, Source } from './source.ts'
 import { unpacked } from '../../../data/files/packing.ts'
 import { textBytes } from '../../../data/files/text-bytes.ts'
+import { warnOfLoss } from '../../../base/warn.ts'
 
 /** This many bytes identify gzip and a byte-order mark. */
 const magicBytes = 4
@@ -51,7 +52,7 @@ function warnOfDropped(piece: Piece, name: string): void {
   const item = piece.kind === 'item' ? piece.item : 'bytes' in piece ? Buffer.from(piece.bytes).toString() : ''
   if (item === '') return
   const message = `stream: an item of ${name} arrived after the stop, so it was neither predicted nor learned (send it again)`
-  process.emitWarning(Object.assign(new Error(message), { name: 'TuttiWarning', item }))
+  warnOfLoss(message, { item })
 }
 
 /** Yields raw bytes as UTF-8 without a byte-order mark, and unpacks gzip. @throws {DataError} if they are not text */

@@ -1,0 +1,119 @@
+/** Chooses how a network learns the user's data. Commands and scripts both use the table `tasks`. */
+import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import { type Collection, isCollection } from '../../data/media/collection.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import type { ExampleColumns } from '../../nn/pretrained/chat/find-examples.ts'
+import type { FineTuning } from '../../experiments/workloads/fine-tuning.ts'
+import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
+import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import type { Warning } from '../../estimators/trust/warning.ts'
+import { findSystem } from '../../systems/index.ts'
+import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
+import { withTestRows } from '../read/load-data.ts'
+
+/** The data of a run, and what learns it. */
+export interface Material {
+  readonly data: Dataset | Collection
+  /** A new network, or the name of a built-in one. */
+  readonly model: string | TrainSpec['model']
+  /** A model that is trained further, instead of `model`. */
+  readonly given?: TrainedModel | undefined
+  /** The graph whose nodes the rows are. */
+  readonly edges?: Dataset | undefined
+  /** The prompts and answers of a translator (default: the longest texts and the target). */
+  readonly pairs?: ExampleColumns
+}
+
+export interface RecipeOptions extends FineTuning {
+  /** The name in the record. */
+  readonly id: string
+  readonly note: (text: string) => void
+  /** The rows to hold out, as with `--split` (default: the test rows of the data, or else `random:20%`). */
+  readonly split?: string
+  /** For a new network of files: the longer side of its images or clips, in pixels. */
+  readonly imageSize?: number
+  /** Whether the training files are flipped and shifted (default: true). */
+  readonly augment?: boolean
+  /** The number of tokens after which texts are cut. */
+  readonly maxTokens?: number
+  readonly findsNoAnswers?: boolean
+  readonly signal?: RunOptions['signal']
+}
+
+export interface Recipe {
+  readonly workload: OwnWorkload
+  readonly data: Dataset
+  readonly hasNewHead?: boolean
+  /** Reasons to doubt the rows. */
+  readonly warnings?: readonly Warning[]
+  /** Whether the run folder gets a profile of the rows, which explanations and warnings of drift need. */
+  readonly hasProfile?: boolean
+  /** For a collection: keeps the decoded files on the workers. */
+  readonly files?: Disposable
+}
+
+interface Task {
+  accepts(material: Material): boolean
+  recipe(material: Material, options: RecipeOptions): Promise<Recipe>
+}
+
+const rowsOf = ({ data }: Material, options: RecipeOptions): Promise<Dataset> => withTestRows(data as Dataset, options)
+
+// Each task imports its code late, so that a run loads only its own.
+const media: Task = {
+  accepts: ({ data }) => isCollection(data),
+  recipe: async ({ data, given }, options) => (await import('./media-recipe.ts')).mediaRecipe(data as Collection, given, options),
+}
+
+const nodes: Task = {
+  accepts: ({ edges }) => edges !== undefined,
+  async recipe(material, options) {
+    const { nodeWorkload } = await import('../../experiments/workloads/node-workload.ts')
+    const { edges, given, model } = material
+    return { ...nodeWorkload(await rowsOf(material, options), edges!, options.id, { ...options, model: given ?? model }), hasProfile: true }
+  },
+}
+
+const fineTuning: Task = {
+  accepts: ({ given }) => given !== undefined,
+  async recipe(material, options) {
+    const { fineTuningWorkload } = await import('../../experiments/workloads/fine-tuning.ts')
+    return fineTuningWorkload(await rowsOf(material, options), material.given!, options.id, options)
+  },
+}
+
+const translation: Task = {
+  accepts: ({ model }) => model === ownDefaults.translator.name,
+  async recipe(material, options) {
+    const { pairColumns, translatorWorkload } = await import('../../experiments/workloads/translator.ts')
+    const rows = await rowsOf(material, options)
+    return translatorWorkload(rows, material.pairs ?? pairColumns(material.data as Dataset), options.id, options)
+  },
+}
+
+const table: Task = {
+  accepts: () => true,
+  async recipe(material, options) {
+    const { tableWorkload } = await import('../../experiments/workloads/table-workload.ts')
+    const { extremeValueWarnings } = await import('../../estimators/trust/extreme-values.ts')
+    const { fileNameWarnings } = await import('../../estimators/trust/file-names.ts')
+    const { id, seed, train } = options
+    const choices = { id, model: material.model, seed, system: askedSystem(options), loss: train?.loss }
+    const made = tableWorkload(await rowsOf(material, options), choices)
+    const all = material.data as Dataset
+    return { ...made, warnings: [...fileNameWarnings(all), ...extremeValueWarnings(all)], hasProfile: true }
+  },
+}
+
+const tasks = [media, nodes, fineTuning, translation, table]
+
+/** The first task that accepts the material wins. */
+export function recipeFor(material: Material, options: RecipeOptions): Promise<Recipe> {
+  return tasks.find((each) => each.accepts(material))!.recipe(material, options)
+}
+
+/** Undefined if tutti chooses the system. */
+export function askedSystem({ system = automatic }: Pick<RecipeOptions, 'system'>): AnySystem | undefined {
+  return system === automatic ? undefined : findSystem(system)
+}
