@@ -81,7 +81,7 @@ describe('tutti run and runFile', () => {
   it.each([
     ['table', 'people.csv', {}, 'age'],
     ['nodes', 'nodes.csv', { edges: 'edges.csv' }, 'names the nodes'],
-    ['translation', 'pairs.csv', { task: 'text', target: 'answer' }],
+    ['translation', 'pairs.csv', { task: 'text' as const, target: 'answer' }],
     ['media', 'photos', {}],
     ['fine-tuning', 'people.csv', { model: 'table-command' }],
   ])('agree on %s', async (name, file, options, finding?: string) => {

@@ -1,14 +1,10 @@
-/** The charts and the report of forecasts. */
-import { shownText } from '../../base/text/fault-text.ts'
 import { capital, formatNumber, formatShare, joinWords } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
-import { htmlPage } from '../../base/text/page.ts'
 import { stepDays, stepText, textAt, type Timeline } from '../../data/series/timeline.ts'
 import { type Axis, plot, rangeOf } from '../../base/charts/plot.ts'
 import { stackCharts } from '../charts/stack-charts.ts'
 import { shortened } from '../../base/charts/svg.ts'
-import { facts, figure, figures, table, verdictBox, withFlags } from '../trust/report/parts.ts'
-import { style } from '../trust/report/style.ts'
+import { facts, figure, figures, table, verdictBox, warningList } from '../../report/parts.ts'
 import type { Setup } from './setup.ts'
 import { type Band, bandsOf, usualLevel } from './intervals.ts'
 import { wildOf } from './adjust.ts'
@@ -16,6 +12,7 @@ import { baseline } from './members.ts'
 import { meanOver, type Series } from './past.ts'
 import { type Errors, type ForecastScores, type Ranked, whyNotFirst } from './scores.ts'
 import type { Window } from './windows.ts'
+import { pageOf } from '../../report/page.ts'
 
 /** The forecast of a series after the position `origin`. */
 export interface Continued {
@@ -113,9 +110,10 @@ export function reportOf(
   const { target, horizon, timeline, seasons, metric, holidays, knownColumns } = setup
   const known = knownColumns.map(({ column }) => column.name)
   const inputs = [`Earlier values of ${target}`, 'the calendar', ...(holidays ? ['public holidays'] : []), ...known]
-  const title = shownText(`Forecast of ${target}`)
-  const charts = (heading: string, all: readonly Continued[], count = all.length) =>
-    html`<h2>${heading}${someOf(count)}</h2>${figures(chartsOf(all, setup, usualLevel).map((chart) => figure(chart, '')))}`
+  const charts = (heading: string, all: readonly Continued[], count = all.length) => ({
+    title: `${heading}${someOf(count)}`,
+    body: figures(chartsOf(all, setup, usualLevel).map((chart) => figure(chart, ''))),
+  })
   const errors = (rows: readonly (Errors & { readonly name: string })[]) =>
     table(
       ['Model', 'MASE', 'MAE', 'RMSE'],
@@ -132,18 +130,20 @@ export function reportOf(
     ['Inputs', `${joinWords(inputs)}. No other column is used.`],
     ...(fit?.skipped ?? []).map(({ name, reason }): [string, string] => [name, `Not tried, because ${reason}.`]),
   ]
-  const body = html`<main><p class="soft"><b>tutti</b> ${fit ? 'fit' : 'evaluate'}</p><h1>${title}</h1>
-${verdictBox(scores.verdict, scores.verdict.code === 'better')}
-${fit && fit.notes.length > 0 && html`<h2>Notes</h2><ul class="warnings">${fit.notes.map((note) => html`<li>${withFlags(capital(note))}</li>`)}</ul>`}
-${fit && charts(known.length > 0 ? `Forecast with the usual ${joinWords(known)}` : 'Forecast', fit.future, fit.count)}
-<h2>Scores</h2><p class="soft">These windows did not choose the model. Lower errors are better. MAE is the mean absolute error.
-MASE divides it by the usual change of each series, so that all series count alike. RMSE stresses large errors.</p>${errors(tested)}
-${charts('The last tested window', latest)}
-${
-  fit &&
-  html`<h2>Leaderboard</h2><p class="soft">The ${metric.toUpperCase()} on earlier windows chose the marked model.
+  const scored = html`<p class="soft">These windows did not choose the model. Lower errors are better. MAE is the mean absolute error.
+MASE divides it by the usual change of each series, so that all series count alike. RMSE stresses large errors.</p>${errors(tested)}`
+  const leaderboard =
+    fit &&
+    html`<p class="soft">The ${metric.toUpperCase()} on earlier windows chose the marked model.
 ${!fit.leaderboard[0].isChosen && whyNotFirst}</p>${errors(fit.leaderboard)}`
-}
-<h2>Method</h2>${facts(method)}</main>`
-  return htmlPage({ title, style, body })
+  const sections = [
+    { body: verdictBox(scores.verdict, scores.verdict.code === 'better') },
+    fit && fit.notes.length > 0 && { title: 'Notes', body: warningList(fit.notes.map(capital)) },
+    fit && charts(known.length > 0 ? `Forecast with the usual ${joinWords(known)}` : 'Forecast', fit.future, fit.count),
+    { title: 'Scores', body: scored },
+    charts('The last tested window', latest),
+    leaderboard && { title: 'Leaderboard', body: leaderboard },
+    { title: 'Method', body: facts(method) },
+  ]
+  return pageOf({ command: fit ? 'fit' : 'evaluate', title: `Forecast of ${target}`, sections })
 }

@@ -3,7 +3,6 @@ import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
 import { summarizeRun } from '../../engine/records/summary.ts'
 import { figureSvg } from './figure-svg.ts'
 import { latexText, references, tableLatex } from './latex.ts'
-import { sectionHtml } from './section-html.ts'
 import { entry, type Figure, tableOf } from './section.ts'
 import { tableCsv, tableMarkdown } from './text-formats.ts'
 

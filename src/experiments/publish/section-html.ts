@@ -2,15 +2,7 @@ import { counted } from '../../base/text/format.ts'
 import { html, Markup } from '../../base/text/html.ts'
 import { figureSvg } from './figure-svg.ts'
 import { type Figure, type Section, type Table, textOf, titleOf } from './section.ts'
-
-/** Extends the style of the comparison report. The figures keep their white ground in the dark theme, as in a paper. */
-export const sectionStyle = `.answer>p{max-width:100ch}.answer details{margin:4px 0}.answer h3{margin:22px 0 8px}
-.answer .text{text-align:left}.answer td.text{white-space:normal;min-width:9em}.answer thead th{white-space:normal;vertical-align:bottom}
-.answer thead th:last-child:not(.text){text-align:right}
-.figures{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,340px),1fr));gap:20px;margin-top:20px}
-.figures figure{margin:0;max-width:440px}.figures svg{display:block;width:100%;height:auto;border-radius:8px}
-.figures figcaption,.answer .caption{color:var(--soft);font-size:13px;margin:6px 0 0;max-width:110ch}
-`
+import type { PageSection } from '../../report/page.ts'
 
 /** Keeps a browser from breaking a line between a number and its unit. */
 export const withBoundUnits = (text: string): string => text.replaceAll(/(?<=\d) (?=[%×]|(?:m?s|M|[MG]bit)\b)/g, '\u00a0')
@@ -22,7 +14,7 @@ interface SectionOptions {
   readonly mostRows?: number
 }
 
-export function sectionHtml({ name, title, sentences, tables, figures }: Section, options: SectionOptions = {}): Markup {
+export function answerSection({ name, title, sentences, tables, figures }: Section, options: SectionOptions = {}): PageSection {
   const { conditions, mostRows = Number.POSITIVE_INFINITY } = options
   const shown = tables.map((table) => {
     const body = html`${tableHtml(table)}<p class="caption">${table.caption} ${conditions?.(table)}</p>`
@@ -30,12 +22,10 @@ export function sectionHtml({ name, title, sentences, tables, figures }: Section
       ? html`<details class="contest"><summary>${table.title} <span class="quiet">(table, ${counted(table.rows.length, 'row')})</span></summary>${body}</details>\n`
       : html`<h3>${table.title}</h3>${body}\n`
   })
-  return html`<section class="answer" id="${name}">
-<h2>${title}</h2>
-${sentences.map((sentence) => html`<p>${withBoundUnits(sentence)}</p>\n`)}
+  const body = html`${sentences.map((sentence) => html`<p>${withBoundUnits(sentence)}</p>\n`)}
 ${figuresHtml(figures)}
-${shown}
-</section>`
+${shown}`
+  return { id: name, title, kind: 'answer', body }
 }
 
 export function figuresHtml(figures: readonly Figure[]): Markup | false {

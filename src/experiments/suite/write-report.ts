@@ -3,21 +3,15 @@ import { join } from 'node:path'
 import { objectIn } from '../../base/files/object-in.ts'
 import { counted } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
-import { htmlPage } from '../../base/text/page.ts'
 import { RunFolder } from '../../engine/records/run-folder.ts'
-import { style } from '../compare/report/style.ts'
 import type { ReportPaths } from '../compare/report/write-report.ts'
 import { conditionsOf } from '../publish/conditions.ts'
-import { figuresHtml, sectionHtml, sectionStyle, withBoundUnits } from '../publish/section-html.ts'
+import { answerSection, figuresHtml, withBoundUnits } from '../publish/section-html.ts'
 import type { Figure, Table } from '../publish/section.ts'
 import type { Format } from '../publish/formats.ts'
 import { writeFiles, writeText } from '../publish/write-files.ts'
 import type { SuiteReport } from './report.ts'
-
-const ownStyle = `.answers{list-style:none;padding:0;margin:0}.answers li{display:grid;grid-template-columns:7em minmax(0,1fr);gap:12px;
-padding:9px 0;border-top:1px solid var(--line2)}.answers p{margin:0;max-width:100ch}.answers a{color:inherit;font-weight:600}
-.confirmed{color:var(--good)}.refuted{color:var(--bad)}.unclear{color:var(--faint)}nav a{margin-right:16px;white-space:nowrap}
-@media (max-width:560px){.answers li{display:block}}`
+import { pageOf } from '../../report/page.ts'
 
 /** The two figures that appear with the answers: a slow network, and many hosts. */
 function mainFigures({ sections }: SuiteReport): Figure[] {
@@ -39,24 +33,21 @@ function page(report: SuiteReport): string {
   const { title, source, answers, sections, rows, versionNote = '' } = report
   const others = sections.filter(({ name }) => !answers.some(({ id }) => id === name))
   const conditions = ({ runs }: Table): string => (runs.length === 0 ? '' : conditionsOf(runs, source))
-  const body = html`<div class="page">
-<header><div class="bar"><span class="mark">tutti <span>suite</span></span></div>
-<h1>${title}</h1>
-<p class="lead">${counted(new Set(rows.map((run) => run.system)).size, 'system')} in ${counted(rows.length, 'run')}. ${conditionsOf(rows, source)} ${versionNote}</p>
+  const lead = html`<p class="lead">${counted(new Set(rows.map((run) => run.system)).size, 'system')} in ${counted(rows.length, 'run')}. ${conditionsOf(rows, source)} ${versionNote}</p>
 <p class="lead">A <b>measured</b> number comes from the clock of real workers, a <b>counted</b> one from real learning on any fabric, and a <b>simulated</b> one from a cost model.</p>
-<nav>${others.map(({ name, title: text }) => html`<a href="#${name}">${text}</a> `)}</nav></header>
-<main>
-<section><h2>The statements of the surveys</h2>
-<ol class="answers">${answers.map(
+<nav>${others.map(({ name, title: text }) => html`<a href="#${name}">${text}</a> `)}</nav>`
+  const statements = html`<ol class="answers">${answers.map(
     ({ id, outcome, statement, sentence }) =>
       html`<li><b class="${outcome}">${outcome}</b><p><a href="#${id}">${statement}</a> ${withBoundUnits(sentence)}</p></li>\n`,
   )}</ol>
-${figuresHtml(mainFigures(report))}</section>
-${sections.map((section) => sectionHtml(section, { conditions, mostRows: 0 }))}
-</main>
-<footer>The same numbers as JSON: <a href="results.json">results.json</a>.</footer>
-</div>`
-  return htmlPage({ title: `${title} · tutti`, style: style + sectionStyle + ownStyle, body })
+${figuresHtml(mainFigures(report))}`
+  const all = [
+    { kind: 'contents', body: lead },
+    { title: 'The statements of the surveys', body: statements },
+    ...sections.map((section) => answerSection(section, { conditions, mostRows: 0 })),
+  ]
+  const footer = html`The same numbers as JSON: <a href="results.json">results.json</a>.`
+  return pageOf({ command: 'suite', title, sections: all, footer, isWide: true })
 }
 
 /** Writes `report.html`, `results.json` and the other formats. @returns the paths of the first two */

@@ -6,7 +6,7 @@ import { shownText } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import { scoreTexts } from '../predict/score-texts.ts'
 import { findingsPage } from '../../estimators/trust/report/findings.ts'
-import { facts } from '../../estimators/trust/report/parts.ts'
+import { facts } from '../../report/parts.ts'
 import { answerer, notesFor } from '../../nn/inference/answerer.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { printNotes } from '../predict/print-notes.ts'
@@ -50,7 +50,13 @@ export async function evaluateTexts(
   if (bleu !== undefined) lines.push(['BLEU', `${bleu.toFixed(2)} (greedy decoding, lower case)`], ['exact match', exactMatch.toFixed(3)])
   const { name } = model
   const origin = shownText(`The model ${name} was scored on ${counted(rows, 'row')} of ${basename(file)}.`)
-  const frame = { command: 'evaluate', title: `Writing the texts of ${basename(file)}`, target, origin, end: facts(lines) } as const
+  const frame = {
+    command: 'evaluate',
+    title: `Writing the texts of ${basename(file)}`,
+    target,
+    origin,
+    end: [{ body: facts(lines) }],
+  } as const
   replaceFile(report, Buffer.from(findingsPage({ warnings: [], importances: [] }, frame)))
   return { facts: () => ({ model: name, task: 'text', ...scores, notes, report }), lead: origin, lines: [...lines, ['report', report]] }
 }

@@ -12,10 +12,11 @@ import type { Labels } from '../../data/media/targets/target-kind.ts'
 import { type Answerer, type FileInputs, notesFor } from '../../nn/inference/answerer.ts'
 import { confusionMatrix } from '../../estimators/charts/confusion-matrix.ts'
 import { findingsPage, type Frame } from '../../estimators/trust/report/findings.ts'
-import { figure, figures, table, tiles, withoutExamples } from '../../estimators/trust/report/parts.ts'
+import { figure, figures, table, tiles, withoutExamples } from '../../report/parts.ts'
 import { type ClassPair, judges } from './judges.ts'
 import { colourOf, filmStrip, markedPhoto, spectrogram } from './pictures.ts'
 import type { ScoredFiles } from './score-files.ts'
+import type { PageSection } from '../../report/page.ts'
 
 const titles: Readonly<Record<TargetName, string>> = {
   classes: 'Classifying the files of',
@@ -39,29 +40,32 @@ export async function filesPage(
   const ranked = frame.showsRows ? rows.toSorted((a, b) => b.error - a.error) : []
   const worst = ranked.slice(0, shownFiles).filter(({ error }) => error > 0)
   const { target } = (model.inputs as FileInputs).media
-  const end = html`${tiles(scores.map((score) => [capital(metricTitle(score.name)), formatMetric(score.name, score.value), score.meaning]))}
-${frame.showsRows ? target?.kind === 'mask' && legend(target) : withoutExamples}
-${await gallery('Usual results', model, evenSample(ranked.slice(worst.length), shownFiles).reverse())}
-${await gallery('The worst mistakes', model, worst)}
-${classSection(scored)}`
+  const summary = html`${tiles(scores.map((score) => [capital(metricTitle(score.name)), formatMetric(score.name, score.value), score.meaning]))}
+${frame.showsRows ? target?.kind === 'mask' && legend(target) : withoutExamples}`
+  const end = [
+    { body: summary },
+    await gallery('Usual results', model, evenSample(ranked.slice(worst.length), shownFiles).reverse()),
+    await gallery('The worst mistakes', model, worst),
+    classSection(scored),
+  ]
   return findingsPage({ warnings: [], importances: [] }, { ...frame, title: `${titles[kind]} ${name}`, target: undefined, end })
 }
 
 function legend(labels: Labels): Markup {
   const keys = labels.classes.map(
-    (name, at) => html` <span class="key"><i style="background:${colourOf(at, labels) ?? 'none'}"></i>${name}</span>`,
+    (name, at) => html` <span class="swatch"><i style="background:${colourOf(at, labels) ?? 'none'}"></i>${name}</span>`,
   )
   return html`<p class="soft">The values in the masks:${keys}</p>`
 }
 
-async function gallery(title: string, model: Answerer, rows: ScoredFiles['rows']): Promise<Markup | undefined> {
+async function gallery(title: string, model: Answerer, rows: ScoredFiles['rows']): Promise<PageSection | undefined> {
   const list: Markup[] = []
   for (const [row, drawing] of workAhead(rows, shownFiles, ({ example }) => picturesOf(model, example))) {
     // Recordings need sharp only here, so a report without it has no pictures.
     const pictures = await drawing.catch((error: unknown) => (error instanceof BackendError ? [] : Promise.reject(error)))
     list.push(figureOf(row, pictures))
   }
-  return list.length > 0 ? html`<h2>${title}</h2>${figures(list)}` : undefined
+  return list.length > 0 ? { title, body: figures(list) } : undefined
 }
 
 type Picture = readonly [name: string, jpeg: Buffer]
@@ -91,13 +95,13 @@ async function picturesOf(model: Answerer, example: Example): Promise<Picture[]>
   ]
 }
 
-function classSection({ kind, classes, rows }: ScoredFiles): Markup | undefined {
+function classSection({ kind, classes, rows }: ScoredFiles): PageSection | undefined {
   if (!classes) return undefined
   const hardest = classes.toSorted((a, b) => a.score - b.score).slice(0, mostClasses.table)
   const lines = hardest.map(({ name, count, score }) => ({ name, cells: [grouped(count), formatNumber(score)] }))
   const [truths, predictions] = [0, 1].map((side) => (kind === 'classes' ? rows.map(({ tally }) => (tally as ClassPair)[side]) : []))
   const hasMatrix = kind === 'classes' && new Set([...truths, ...predictions]).size <= mostClasses.matrix
-  return html`<h2>The classes, from the hardest</h2>
-${hasMatrix && figures([figure(confusionMatrix(truths, predictions), 'The files on the diagonal are right.')])}
+  const body = html`${hasMatrix && figures([figure(confusionMatrix(truths, predictions), 'The files on the diagonal are right.')])}
 ${table(['Class', ...judges[kind].columns!], lines)}`
+  return { title: 'The classes, from the hardest', body }
 }

@@ -8,7 +8,8 @@ import { intervalText } from '../../../engine/records/run-score.ts'
 import type { ClassScores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'
 import { noiseText } from '../site-findings.ts'
-import { figure, figures, type Sections, table, tiles } from './parts.ts'
+import { figure, figures, table, tiles } from '../../../report/parts.ts'
+import type { PageSections } from '../../../report/page.ts'
 
 const most = { matrix: 26, table: 26, curves: 6 } as const
 
@@ -45,8 +46,8 @@ export function confusionChart(scores: ClassScores): string {
 }
 
 /** The scores and charts of a classifier. */
-export function classSections(scores: ClassScores, sample: PredictedSample): Sections {
-  if (scores.noise) return { summary: noisySummary(scores), details: undefined }
+export function classSections(scores: ClassScores, sample: PredictedSample): { readonly summary: Markup; readonly details: PageSections } {
+  if (scores.noise) return { summary: noisySummary(scores), details: [] }
   const counts = countsOf(scores)
   const isWeighted = sample.weights !== undefined && !sample.areCounts
   const present = counts.filter((each) => each.rows > 0)
@@ -67,18 +68,22 @@ export function classSections(scores: ClassScores, sample: PredictedSample): Sec
     ['Mean F1 score', percent(sumOf(counts.map(f1)) / counts.length), `baseline ${percent((2 * share) / (1 + share) / present.length)}`],
   ])}
 <p class="soft">The baseline always predicts the most frequent class, '${shortened(scores.classes[usual])}'. The 95 % interval of the accuracy is ${percent(low)} to ${percent(high)}. Balanced accuracy and the mean F1 score count every class equally.</p>`
-  const details = html`<h2>Errors</h2>
-${figures([
-  figure(
-    confusionChart(scores),
-    `Correct predictions are on the diagonal, and every other cell counts one kind of mistake.${which(most.matrix)}`,
-  ),
-  ...curves(scores, sample),
-])}
-<h2>Classes</h2>
-<p class="soft">Precision is how often a prediction of the class is correct, and recall is how many rows of the class are found.${which(most.table)}</p>
+  const errors = figures([
+    figure(
+      confusionChart(scores),
+      `Correct predictions are on the diagonal, and every other cell counts one kind of mistake.${which(most.matrix)}`,
+    ),
+    ...curves(scores, sample),
+  ])
+  const classes = html`<p class="soft">Precision is how often a prediction of the class is correct, and recall is how many rows of the class are found.${which(most.table)}</p>
 ${table(['Class', 'Precision', 'Recall', isWeighted ? 'Weight' : 'Rows'], lines)}`
-  return { summary, details }
+  return {
+    summary,
+    details: [
+      { title: 'Errors', body: errors },
+      { title: 'Classes', body: classes },
+    ],
+  }
 }
 
 function noisySummary(scores: ClassScores): Markup {

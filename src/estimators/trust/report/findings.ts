@@ -1,6 +1,5 @@
 import { shownText } from '../../../base/text/fault-text.ts'
 import { html, type Markup } from '../../../base/text/html.ts'
-import { htmlPage } from '../../../base/text/page.ts'
 import { type ImportanceOptions, importances as barChart } from '../../charts/importances.ts'
 import { narrow } from '../../../base/charts/svg.ts'
 import type { Importance } from '../../explain/permutation-importance.ts'
@@ -11,11 +10,11 @@ import { type SiteScore, siteScoreTable } from '../site-findings.ts'
 import { sizeText, type Verdict } from '../verdict.ts'
 import { savedMessage, type Warning } from '../warning.ts'
 import { classSections } from './classes.ts'
-import { facts, figure, figures, table, verdictBox, withFlags } from './parts.ts'
-import { style } from './style.ts'
+import { facts, figure, figures, table, verdictBox, warningList } from '../../../report/parts.ts'
 import { valueSections } from './values.ts'
 import type { OrderScores } from '../order-scores.ts'
 import { orderSections } from './order.ts'
+import { pageOf, type PageSections } from '../../../report/page.ts'
 
 /** The results of scoring a model. A model without a target lacks the optional ones. */
 export interface Findings {
@@ -42,26 +41,26 @@ export interface Frame {
   readonly meanOf?: string
   /** Whether the page has examples and values of single rows (default: false). */
   readonly showsRows?: boolean | undefined
-  readonly end?: Markup
+  readonly end?: PageSections
 }
 
 /** Builds a report: one HTML page that has no scripts and loads nothing. Its size does not grow with the rows. */
 export function findingsPage(findings: Findings, frame: Frame): string {
-  const { command, title, target = 'the target', origin, meanOf = 'the training rows', showsRows = false, end } = frame
+  const { command, title, target = 'the target', origin, meanOf = 'the training rows', showsRows = false, end = [] } = frame
   const { verdict, scores, sample, warnings } = findings
   const messages = warnings.map((warning) => (showsRows ? warning.message : savedMessage(warning)))
   const scored = scores && sample && (scores.task === 'classes' ? classSections(scores, sample) : valueSections(scores, sample, meanOf))
-  const body = html`<main>
-<p class="soft"><b>tutti</b> ${command}</p>
-<h1>${shownText(title)}</h1>
-${verdict && verdictBox(verdict, verdict.code === 'better' && warnings.length === 0)}
-<p class="soft">${shownText(origin)}</p>
-${warnings.length > 0 && html`<h2>Warnings</h2><ul class="warnings">${messages.map((message) => html`<li>${withFlags(message)}</li>`)}</ul>`}
-${findings.importances.length > 0 && html`<h2>What drives ${shownText(target)}</h2>${driverSection(findings)}`}
-${scored && html`<h2>Scores</h2>${scored.summary}${siteSection(scores, findings)}${scored.details}`}
-${findings.order && orderSections(findings.order, showsRows)}${end}
-</main>`
-  return htmlPage({ title: shownText(title), style, body })
+  const top = html`${verdict && verdictBox(verdict, verdict.code === 'better' && warnings.length === 0)}
+<p class="soft">${shownText(origin)}</p>`
+  const sections = [
+    { body: top },
+    warnings.length > 0 && { title: 'Warnings', body: warningList(messages) },
+    findings.importances.length > 0 && { title: `What drives ${target}`, body: driverSection(findings) },
+    ...(scored ? [...scoreSections(scored.summary, scores, findings), ...scored.details] : []),
+    ...(findings.order ? orderSections(findings.order, showsRows) : []),
+    ...end,
+  ]
+  return pageOf({ command, title, sections })
 }
 
 /** Draws the columns that improve the score. An unused column has the importance 0, and a negative one is usually noise. */
@@ -71,12 +70,15 @@ export function importanceChart(all: readonly Importance[], options?: Importance
   return barChart(names, values, useful.length > 0 ? options : { title: 'No single column improves the score' })
 }
 
-function siteSection(scores: Scores, { siteScores = [] }: Findings): Markup {
+function scoreSections(summary: Markup, scores: Scores, { siteScores = [] }: Findings): PageSections {
   const { caption, titles, lines } = siteScoreTable(siteScores, scores)
   const rows = lines.map(([name, ...cells]) => ({ name, cells }))
   const persons =
     scores.persons !== undefined && html`<p class="soft">The rows belong to ${sizeText(scores)}, and the interval allows for that.</p>`
-  return html`${persons}${rows.length > 0 && html`<h2>Scores at each site</h2><p class="soft">${caption}</p>${table(titles, rows)}`}`
+  return [
+    { title: 'Scores', body: html`${summary}${persons}` },
+    rows.length > 0 && { title: 'Scores at each site', body: html`<p class="soft">${caption}</p>${table(titles, rows)}` },
+  ]
 }
 
 function driverSection({ importances, drivers = [], verdict }: Findings): Markup {

@@ -1,6 +1,6 @@
 import { costText } from '../../../engine/records/run-outcome.ts'
 import type { Restart } from '../../../engine/records/record.ts'
-import { html, type Markup } from '../../../base/text/html.ts'
+import { html } from '../../../base/text/html.ts'
 import {
   capital,
   counted,
@@ -19,8 +19,9 @@ import type { HeldOut } from '../../model-selection/hold-out.ts'
 import type { Pipeline } from '../../pipeline.ts'
 import type { ColumnUse } from '../column-uses.ts'
 import { type Findings, findingsPage } from './findings.ts'
-import { facts, figure, figures, table } from './parts.ts'
+import { facts, figure, figures, table } from '../../../report/parts.ts'
 import { orderTitle } from '../order-scores.ts'
+import type { PageSection, PageSections } from '../../../report/page.ts'
 
 /** The contents of the report of a fit. The scores are those of `parts.test`, or of `parts.train` if no rows were held out. */
 export interface FitReport extends Findings {
@@ -60,11 +61,13 @@ export function reportPage(report: FitReport, command: 'fit' | 'run' = 'fit'): s
     weights && `The rows are weighted by ${weights.column}.`,
     unlabelled && `${unlabelled.text}.`,
   ]
-  const end = html`${clusters && clusterSection(clusters, train.rows)}
-${columns && columnSections(columns, sites !== undefined)}
-${(scores ?? order) && !sites && untriedSection(report)}
-${restartSection(report)}
-${search ? searchSection(search) : optionSection([{ name, options: model?.estimator_.options ?? {} }])}`
+  const end = [
+    clusters && clusterSection(clusters, train.rows),
+    ...(columns ? columnSections(columns, sites !== undefined) : []),
+    (scores ?? order) && !sites && untriedSection(report),
+    restartSection(report),
+    ...(search ? searchSections(search) : [optionSection([{ name, options: model?.estimator_.options ?? {} }])]),
+  ]
   return findingsPage(report, { command, title, target: all.targetName, origin: origin.filter(Boolean).join(' '), end })
 }
 
@@ -79,10 +82,11 @@ function scoredOn({ rule, test }: FitReport['parts']): string {
   return `It was scored on ${rule.kind === 'last' ? 'the last ' : ''}${counted(test.rows, 'row')} that it had not seen${groups}.`
 }
 
-function clusterSection(clusters: NonNullable<FitReport['clusters']>, total: number): Markup {
+function clusterSection(clusters: NonNullable<FitReport['clusters']>, total: number): PageSection {
   const rows = clusters.slice(0, mostClusters).map(({ name, rows: own }) => ({ name, cells: [formatCount(own), formatShare(own / total)] }))
   const some = clusters.length > rows.length && ` Only the ${rows.length} largest of ${clusters.length} groups are shown.`
-  return html`<h2>Groups</h2><p class="soft">The model assigns each row to one of these groups.${some}</p>${table(['Group', 'Rows', 'Share'], rows)}`
+  const body = html`<p class="soft">The model assigns each row to one of these groups.${some}</p>${table(['Group', 'Rows', 'Share'], rows)}`
+  return { title: 'Groups', body }
 }
 
 const uses: Readonly<Record<Exclude<ColumnUse['use'], 'dropped'>, string>> = {
@@ -94,37 +98,40 @@ const uses: Readonly<Record<Exclude<ColumnUse['use'], 'dropped'>, string>> = {
   text: 'Free text',
 }
 
-function columnSections(columns: readonly ColumnUse[], hasOwners: boolean): Markup {
+function columnSections(columns: readonly ColumnUse[], hasOwners: boolean): PageSections {
   const groups = Object.entries(uses).flatMap(([kind, title]) => {
     const names = columns.filter(({ use }) => use === kind).map(({ column }) => column)
     const more = names.length > mostNames ? ` and ${formatCount(names.length - mostNames)} more` : ''
     return names.length > 0 ? [[title, names.slice(0, mostNames).join(', ') + more] as const] : []
   })
   const dropped = columns.flatMap(({ column, reason }) => (reason ? [[column, `${capital(reason)}.`] as const] : []))
-  return html`<h2>How the columns were used</h2>${facts(groups)}
-<p class="soft">${hasOwners ? 'The owners decide which columns their sites offer, and how they are read.' : html`To read a column differently, name it in <code>--numeric</code>, <code>--categorical</code> or <code>--text</code>.`}</p>
-<h2>Dropped columns</h2>${dropped.length > 0 ? facts(dropped) : html`<p class="soft">No column was dropped.</p>`}`
+  const used = html`${facts(groups)}
+<p class="soft">${hasOwners ? 'The owners decide which columns their sites offer, and how they are read.' : html`To read a column differently, name it in <code>--numeric</code>, <code>--categorical</code> or <code>--text</code>.`}</p>`
+  return [
+    { title: 'How the columns were used', body: used },
+    { title: 'Dropped columns', body: dropped.length > 0 ? facts(dropped) : html`<p class="soft">No column was dropped.</p>` },
+  ]
 }
 
-function restartSection({ restarts = [] }: FitReport): Markup | false {
+function restartSection({ restarts = [] }: FitReport): PageSection | false {
   const lines = restarts.map((each) => [`After ${formatSeconds(each.seconds)}`, `${capital(each.cause)}${costText(each)}.`] as const)
-  return lines.length > 0 && html`<h2>Restarts</h2>${facts(lines)}`
+  return lines.length > 0 && { title: 'Restarts', body: facts(lines) }
 }
 
-function untriedSection({ search, columns, encoder }: FitReport): Markup | false {
+function untriedSection({ search, columns, encoder }: FitReport): PageSection | false {
   const lines = (search?.skipped ?? []).map(({ name, reason }): [string, string] => [name, `${capital(reason)}.`])
   if (!search) lines.push(['Other models and options', 'To compare and tune several models, leave out --estimator.'])
   else if (!search.leaderboard.some(({ kind }) => kind === 'tuned'))
     lines.push(['Tuned options', 'No tuned model was scored on all folds. To search longer, raise --trials, or use more --minutes.'])
   if (!encoder && columns?.some(({ use }) => use === 'text'))
     lines.push(['A pretrained text model', 'To use the meaning of free text, add --embed hf:sentence-transformers/all-MiniLM-L6-v2.'])
-  return lines.length > 0 && html`<h2>Not tried</h2>${facts(lines)}`
+  return lines.length > 0 && { title: 'Not tried', body: facts(lines) }
 }
 
 const mostRows = 30
 
 /** The leaderboard of a search as a chart and a table, the progress of the search, and the options of its models. */
-function searchSection({ leaderboard: all, metric, history = [] }: Search): Markup {
+function searchSections({ leaderboard: all, metric, history = [] }: Search): PageSections {
   const shown = ranked(all, metric).filter(({ kind, isChosen }, at) => at < mostRows || isChosen || kind === 'baseline')
   const others = [...new Set(shown.flatMap(({ scores }) => Object.keys(scores)))].filter((name) => name !== metric.name)
   const rows = shown.map((row) => ({
@@ -142,11 +149,11 @@ function searchSection({ leaderboard: all, metric, history = [] }: Search): Mark
     scores: 'Each bar spans one standard deviation over the folds on both sides, so models whose bars overlap may be equally good.',
     history: 'If the line is flat at the end, a longer search will probably gain little.',
   }
-  return html`<h2>Leaderboard</h2>
-<p class="soft">These scores come from cross-validation on the training rows. The chosen model is highlighted.${metric.positive !== undefined && ` The ${metric.name} is that of the class '${metric.positive}'.`}${shown.length < all.length && ` The table lists ${shown.length} of ${all.length} models.`}</p>
+  const body = html`<p class="soft">These scores come from cross-validation on the training rows. The chosen model is highlighted.${metric.positive !== undefined && ` The ${metric.name} is that of the class '${metric.positive}'.`}${shown.length < all.length && ` The table lists ${shown.length} of ${all.length} models.`}</p>
 ${figures([figure(leaderboard(all, metric), captions.scores), history.length > 1 && figure(historyChart(history, metric), captions.history)])}
-${table(['Model', metric.name, ...others, 'Fit', 'Predict 1,000 rows'], rows, 'models')}
-${optionSection(shown.map(({ name, score, options }) => ({ name: `${name} (${formatMetric(metric.name, score)})`, options })))}`
+${table(['Model', metric.name, ...others, 'Fit', 'Predict 1,000 rows'], rows, 'models')}`
+  const models = shown.map(({ name, score, options }) => ({ name: `${name} (${formatMetric(metric.name, score)})`, options }))
+  return [{ title: 'Leaderboard', body }, optionSection(models)]
 }
 
 function noteOf({ name, kind, weight }: LeaderboardRow): string {
@@ -154,7 +161,7 @@ function noteOf({ name, kind, weight }: LeaderboardRow): string {
 }
 
 /** The options of the models, in the order of the leaderboard. */
-function optionSection(models: readonly Pick<LeaderboardRow, 'name' | 'options'>[]): Markup {
+function optionSection(models: readonly Pick<LeaderboardRow, 'name' | 'options'>[]): PageSection | false {
   const rounded = (_: string, value: unknown): unknown =>
     typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(3)) : value
   const lines = models.flatMap(({ name, options }) => {
@@ -162,5 +169,5 @@ function optionSection(models: readonly Pick<LeaderboardRow, 'name' | 'options'>
     const settings = given.map(([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value, rounded)}`)
     return settings.length > 0 ? [[name, settings.join(', ')] as const] : []
   })
-  return html`${lines.length > 0 && html`<h2>Options</h2>${facts(lines)}`}`
+  return lines.length > 0 && { title: 'Options', body: facts(lines) }
 }

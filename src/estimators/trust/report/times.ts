@@ -2,15 +2,15 @@ import { colours, image, roomFor } from '../../../base/charts/svg.ts'
 import { type StageTime, totalSeconds } from '../../../base/stage-clock.ts'
 import { formatSeconds } from '../../../base/text/format.ts'
 import { html } from '../../../base/text/html.ts'
-import { figure, figures } from './parts.ts'
+import { figure, figures } from '../../../report/parts.ts'
+import { withSection } from '../../../report/page.ts'
 
 const [width, top, step, valueWidth] = [440, 38, 20, 80]
 
 /** Adds the time of each stage to the end of a report. The rest is written earlier, so that a failed second fit does not lose it. */
 export function withTimes(page: string, stages: readonly StageTime[]): string {
   const caption = `All stages together took ${formatSeconds(totalSeconds(stages))}. They are shown in their order.`
-  const section = html`<h2>Time</h2>${figures([figure(timeChart(stages), caption)])}`
-  return page.replace('</main>', (end) => `${section.toString()}${end}`)
+  return withSection(page, { title: 'Time', body: figures([figure(timeChart(stages), caption)]) })
 }
 
 function timeChart(stages: readonly StageTime[]): string {

@@ -1,14 +1,19 @@
-import { html } from '../../../base/text/html.ts'
+import { html, type Markup } from '../../../base/text/html.ts'
 import * as charts from '../../charts/index.ts'
 import { formatCount, formatNumber } from '../../../base/text/format.ts'
 import type { ValueScores } from '../held-out-scores.ts'
 import type { PredictedSample } from '../predicted-sample.ts'
-import { figure, figures, type Sections, tiles } from './parts.ts'
+import { figure, figures, tiles } from '../../../report/parts.ts'
+import type { PageSections } from '../../../report/page.ts'
 
 const shownR2 = (r2: number): string => (Math.abs(r2) < 100 ? r2.toFixed(3).replace('-0.000', '0.000') : formatNumber(r2))
 
 /** The scores and charts of a regressor. @param origin - The rows whose mean the baseline predicts */
-export function valueSections(scores: ValueScores, { truth: rows, values: predictions }: PredictedSample, origin: string): Sections {
+export function valueSections(
+  scores: ValueScores,
+  { truth: rows, values: predictions }: PredictedSample,
+  origin: string,
+): { readonly summary: Markup; readonly details: PageSections } {
   const { baseline, interval } = scores
   const sampled = rows.length < scores.rows ? ` A sample of ${formatCount(rows.length)} rows is shown.` : ''
   const error = (name: string, key: keyof typeof baseline) =>
@@ -23,10 +28,10 @@ export function valueSections(scores: ValueScores, { truth: rows, values: predic
     error('Mean absolute error', 'meanAbsoluteError'),
   ])}
 <p class="soft">The baseline always predicts the mean of ${origin}. R² is 1 for perfect predictions${interval[0] < interval[1] && `, and its 95 % interval is ${shownR2(interval[0])} to ${shownR2(interval[1])}`}. The errors have the unit of the target.</p>`
-  if (predictions.length === 0 || !predictions.every(Number.isFinite)) return { summary, details: undefined }
+  if (predictions.length === 0 || !predictions.every(Number.isFinite)) return { summary, details: [] }
   const plots = [
     figure(charts.predictedAgainstTrue(rows, predictions), captions.values + sampled),
     figure(charts.residuals(rows, predictions), captions.residuals + sampled),
   ]
-  return { summary, details: html`<h2>Errors</h2>${figures(plots)}` }
+  return { summary, details: [{ title: 'Errors', body: figures(plots) }] }
 }

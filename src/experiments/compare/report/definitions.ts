@@ -52,9 +52,10 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
 ]
 
 /** Explains how the numbers were measured and how the verdicts are decided. */
-export const definitions = html`<section id="how">
-<h2>How to read this</h2>
-<dl class="defs">
+export const definitions = {
+  id: 'how',
+  title: 'How to read this',
+  body: html`<dl class="defs">
 ${entries.map(([name, meaning]) => html`<div><dt>${name}</dt><dd>${meaning}</dd></div>`)}
-</dl>
-</section>`
+</dl>`,
+}

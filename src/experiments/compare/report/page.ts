@@ -3,16 +3,15 @@ import type { Skipped } from '../verdict/missing.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
 import { type AnimationOf, casePanel } from './case-panel.ts'
 import { definitions } from './definitions.ts'
-import { head, setUp } from './head.ts'
+import { setUp } from './set-up.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
-import { htmlPage } from '../../../base/text/page.ts'
-import { sectionHtml, sectionStyle } from '../../publish/section-html.ts'
 import type { Section } from '../../publish/section.ts'
 import { overview, result } from './overview.ts'
 import { uniqueMachines } from './results.ts'
-import { style } from './style.ts'
 import { summaryTable } from './summary-table.ts'
 import type { ReportView } from './view.ts'
+import { answerSection } from '../../publish/section-html.ts'
+import { pageOf } from '../../../report/page.ts'
 
 /** The inputs of {@link renderPage}. */
 export interface PageParts {
@@ -32,12 +31,27 @@ export interface PageParts {
 
 /** Renders the whole page. Tables and verdicts are plain HTML, and the script draws the charts. */
 export function renderPage(parts: PageParts): string {
-  const colours = parts.colours.map((colour, cell) => `--cell-${cell}:${colour}`)
-  return htmlPage({
-    title: `${parts.title} · tutti`,
-    style: `${style}${sectionStyle}:root{${colours.join(';')}}`,
-    body: body(parts),
-    script: { code: parts.script, view: parts.view },
+  const { records, judged, answers, title, command } = parts
+  const all = html`<p class="lead">${repeats(judged)} The times are those of whole runs. Speed-up refers to the fastest solo run of the same case, on the train clock. Simulated runs refer to one simulated worker.</p>
+${summaryTable(judged.map((entry) => entry.case))}`
+  const sections = [
+    result(judged, answers),
+    ...answers.map((section) => answerSection(section, { mostRows: 8 })),
+    overview(judged),
+    { id: 'all', title: 'All configurations', body: all },
+    { id: 'cases', title: 'Case by case', body: cases(parts) },
+    setUp(records, command),
+    definitions,
+  ]
+  const footer = html`Written by tutti ${records[0]?.config.version} from ${records.length} run records.
+The same numbers as JSON: <a href="results.json">results.json</a>.`
+  return pageOf({
+    command: 'compare',
+    title,
+    sections,
+    footer,
+    isWide: true,
+    script: { code: parts.script, view: parts.view, colours: parts.colours },
   })
 }
 
@@ -47,35 +61,15 @@ function repeats(judged: readonly JudgedCase[]): string {
   return counts.every((n) => n === 1) ? 'One run each.' : 'Medians over the repeats.'
 }
 
-function body({ records, judged, answers, title, command, skipped, animationOf }: PageParts): Markup {
+function cases({ records, judged, skipped, animationOf }: PageParts): Markup {
   const machine = uniqueMachines(records)[0] as RunRecord['config']['machine']
-  return html`<div class="page">
-${head(title)}
-<main>
-${result(judged, answers)}
-${answers.map((section) => sectionHtml(section, { mostRows: 8 }))}
-${overview(judged)}
-<section id="all">
-<h2>All configurations</h2>
-<p class="lead">${repeats(judged)} The times are those of whole runs. Speed-up refers to the fastest solo run of the same case, on the train clock. Simulated runs refer to one simulated worker.</p>
-${summaryTable(judged.map((entry) => entry.case))}
-</section>
-<section id="cases">
-<h2>Case by case</h2>
-${
-  judged.length > 1 &&
-  html`<nav class="tabs" role="tablist" aria-label="Cases">${judged.map(
-    ({ case: of }, i) =>
-      html`<button type="button" role="tab" id="tab-${i}" data-tab="${i}" aria-controls="case-${i}"
+  return html`${
+    judged.length > 1 &&
+    html`<nav class="tabs" role="tablist" aria-label="Cases">${judged.map(
+      ({ case: of }, i) =>
+        html`<button type="button" role="tab" id="tab-${i}" data-tab="${i}" aria-controls="case-${i}"
 aria-selected="${i === 0 ? 'true' : 'false'}">${of.title}</button>`,
-  )}</nav>`
-}
-${judged.map((entry, i) => casePanel(entry, i, machine, skipped, animationOf))}
-</section>
-${setUp(records, command)}
-${definitions}
-</main>
-<footer>Written by tutti ${records[0]?.config.version} from ${records.length} run records.
-The same numbers as JSON: <a href="results.json">results.json</a>.</footer>
-</div>`
+    )}</nav>`
+  }
+${judged.map((entry, i) => casePanel(entry, i, machine, skipped, animationOf))}`
 }

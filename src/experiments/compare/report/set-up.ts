@@ -4,17 +4,10 @@ import type { MachineInfo, RunRecord } from '../../../engine/records/record.ts'
 import { counted, formatBytes, formatRows, joinWords } from '../../../base/text/format.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
 import { uniqueMachines } from './results.ts'
-
-export function head(title: string): Markup {
-  return html`<header class="head">
-<div class="bar"><span class="mark">tutti <span>compare</span></span>
-<button type="button" class="theme" data-theme-toggle aria-label="Switch between light and dark">Theme: system</button></div>
-<h1>${title}</h1>
-</header>`
-}
+import type { PageSection } from '../../../report/page.ts'
 
 /** The workloads, systems, dates, machines and versions of the runs. */
-export function setUp(records: readonly RunRecord[], command: string | undefined): Markup {
+export function setUp(records: readonly RunRecord[], command: string | undefined): PageSection {
   const configs = records.map((record) => record.config)
   const distinct = <T>(values: readonly T[]) => [...new Set(values)]
   const workloads = distinct(configs.map((config) => config.workload)).map((workload) => {
@@ -25,9 +18,7 @@ export function setUp(records: readonly RunRecord[], command: string | undefined
   const workers = distinct(configs.map((config) => config.workers)).sort((a, b) => a - b)
   const networks = distinct(configs.flatMap((config) => networkOf(config) ?? []).map(networkText))
   const machines = uniqueMachines(records)
-  return html`<section id="set-up">
-<h2>What was run</h2>
-<dl class="facts">
+  const body = html`<dl class="facts">
 ${fact('Workloads', workloads.join(', '), true)}
 ${fact('Systems', distinct(configs.map((config) => config.system)).join(', '))}
 ${fact('Fabrics', distinct(configs.map((config) => config.fabric)).join(', '))}
@@ -37,8 +28,8 @@ ${fact('When', period(configs.map((config) => config.startedAt)))}
 ${machines.map((machine, i) => fact(machines.length > 1 ? `Machine ${i + 1}` : 'Machine', machineWords(machine), true))}
 ${fact('Versions', versionWords(configs[0]?.version, machines), true)}
 ${command !== undefined && fact('Command', html`<code>${command}</code>`, true)}
-</dl>
-</section>`
+</dl>`
+  return { id: 'set-up', title: 'What was run', body }
 }
 
 function fact(name: string, value: string | Markup, full = false): Markup {

@@ -1,12 +1,65 @@
-/** The theme follows the system or the page's toggle, and printing is always light. */
+import { colours, greys } from '../base/charts/svg.ts'
+
+/** Lighter versions of the chart colours, in the same order. */
+const lighter = ['#56b0ee', '#f0924b', '#35c495', '#dc93cc', '#e9bd3f', '#b9e2fa']
+
+const strokes = (list: readonly string[]): string => list.map((colour, at) => `--stroke${at}:${colour};`).join('')
+
 const light = `--bg:#fff;--panel:#f7f8fa;--ink:#16191f;--soft:#4d5562;--faint:#7a8290;--line:#dfe3e9;--line2:#eceff3;--accent:#0b5cad;
 --caution:#c8560b;--compute:#4f5bb5;--communicate:#e0a100;--wait:#bcc4cf;--other:#8a6d5b;--good:#0a7350;--bad:#b3261e;--mark:#e8f1fb;
---p0:#4f5bb5;--p1:#e0a100;--p2:#3a9d8f;--p3:#b8577d;--p4:#8a6d5b;--p5:#7a8290;--shade:#16191f;--edge:rgb(22 25 31/.2);color-scheme:light;`
+--p0:#4f5bb5;--p1:#e0a100;--p2:#3a9d8f;--p3:#b8577d;--p4:#8a6d5b;--p5:#7a8290;--shade:#16191f;--edge:rgb(22 25 31/.2);color-scheme:light;
+--warn:#fff6e0;${strokes(colours)}`
 const dark = `--bg:#111418;--panel:#191d23;--ink:#e8ebf0;--soft:#aeb6c2;--faint:#838c99;--line:#2c323b;--line2:#232830;--accent:#7db8f5;
 --caution:#f0924b;--compute:#8f9bf0;--communicate:#e9bd3f;--wait:#4d5663;--other:#b89a86;--good:#5fd0a4;--bad:#ff8a80;--mark:#1c2c3d;
---p0:#8f9bf0;--p1:#e9bd3f;--p2:#5cc4b5;--p3:#e08bad;--p4:#b89a86;--p5:#838c99;--shade:#fff;--edge:rgb(0 0 0/.85);color-scheme:dark;`
+--p0:#8f9bf0;--p1:#e9bd3f;--p2:#5cc4b5;--p3:#e08bad;--p4:#b89a86;--p5:#838c99;--shade:#fff;--edge:rgb(0 0 0/.85);color-scheme:dark;
+--warn:#2b2412;${strokes(lighter)}`
 
-/** The page's style sheet. */
+/** The charts on cards are complete SVG files with fixed colours, so the theme selects their elements by colour. */
+const themedCharts = colours.map(
+  (colour, at) => `.cards [stroke="${colour}"]{stroke:var(--stroke${at})}.cards :not(rect)[fill="${colour}"]{fill:var(--stroke${at})}`,
+)
+
+/** The rules for the building blocks in `parts.ts`. */
+const ofParts = `.narrow{max-width:1000px}.soft{color:var(--soft)}
+.verdict,.terms,.tiles div,.cards figure{background:var(--panel);border:1px solid var(--line);border-radius:8px}
+.verdict{border-left:6px solid var(--communicate);padding:14px 16px;margin:16px 0 10px}.verdict.sound{border-left-color:var(--good)}
+.verdict b{display:block;font-size:19px;line-height:1.3;margin-bottom:6px}
+.tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(140px,1fr));gap:12px;margin:0 0 12px}
+.tiles div{padding:12px 14px}.tiles dt{color:var(--soft);font-size:13px}.tiles dd{margin:0;font-size:26px;font-weight:650;line-height:1.3}
+.tiles small,.cards small{display:block;font-size:12px;font-weight:400;color:var(--soft)}
+.terms{margin:0 0 12px}.terms div{display:flex;flex-wrap:wrap;gap:0 16px;padding:8px 14px}.terms div+div{border-top:1px solid var(--line)}
+.terms dt{flex:1 0 12em;font-weight:600}.terms dd{flex:4 1 22em;margin:0}
+.narrow{overflow-wrap:anywhere}.narrow code{display:inline-block}
+.warnings{list-style:none;margin:0;padding:0;display:grid;gap:8px}
+.warnings li{background:var(--warn);border-left:4px solid var(--communicate);border-radius:6px;padding:10px 14px}
+.cards{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,360px),1fr));gap:12px;margin:0 0 12px}
+.cards figure{margin:0;padding:6px 4px 12px;min-width:0;display:flex;flex-direction:column;break-inside:avoid}
+.cards figcaption{font-size:13.5px;padding:6px 12px 0;margin-top:auto;color:var(--soft)}
+.cards svg{display:block;width:100%;height:auto;fill:var(--ink)}.cards svg>title+rect{fill:none}
+.cards [fill="${greys.ink}"]{fill:var(--ink)}.cards [stroke="${greys.grid}"]{stroke:var(--line)}
+${themedCharts.join('\n')}
+@media (min-width:800px){.cards figure:only-child:not(.wide){grid-column:1/-1;display:grid;grid-template-columns:1fr 1fr;align-items:center}
+.cards figure:only-child:not(.wide) figcaption{margin:0;padding:0 32px}}
+.cards .wide{grid-column:1/-1}.cards .wide div{overflow-x:auto}.cards .wide svg{width:auto}
+.named th:first-child{white-space:normal;min-width:7em;position:static}.named.models th:first-child{min-width:15em}
+.named thead th:last-child{text-align:right}.named .chosen>*{background:var(--mark)}.named .chosen th{font-weight:700}
+.pictures{display:flex;gap:8px;padding:6px 8px 0}.pictures div{flex:1;min-width:0}
+.pictures img{display:block;width:100%;max-height:440px;object-fit:contain}
+.swatch{white-space:nowrap;margin-left:10px}.swatch i{display:inline-block;width:12px;height:12px;margin-right:4px;border:1px solid var(--soft)}`
+
+/** The rules for published results. Their figures keep a white ground in the dark theme, as in a paper. */
+const ofResults = `.answer>p{max-width:100ch}.answer details{margin:4px 0}.answer h3{margin:22px 0 8px}
+.answer .text{text-align:left}.answer td.text{white-space:normal;min-width:9em}.answer thead th{white-space:normal;vertical-align:bottom}
+.answer thead th:last-child:not(.text){text-align:right}
+.figures{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,340px),1fr));gap:20px;margin-top:20px}
+.figures figure{margin:0;max-width:440px}.figures svg{display:block;width:100%;height:auto;border-radius:8px}
+.figures figcaption,.answer .caption{color:var(--soft);font-size:13px;margin:6px 0 0;max-width:110ch}
+.answers{list-style:none;padding:0;margin:0}.answers li{display:grid;grid-template-columns:7em minmax(0,1fr);gap:12px;
+padding:9px 0;border-top:1px solid var(--line2)}.answers p{margin:0;max-width:100ch}.answers a{color:inherit;font-weight:600}
+.confirmed{color:var(--good)}.refuted{color:var(--bad)}.unclear{color:var(--faint)}.contents a{margin-right:16px;white-space:nowrap}
+@media (max-width:560px){.answers li{display:block}}`
+
+/** The style sheet of all reports. The theme follows the system or the page's toggle, and printing is always light. */
 export const style = `:root{${light}}
 @media (prefers-color-scheme:dark){:root:not([data-theme=light]){${dark}}}
 :root[data-theme=dark]{${dark}}
@@ -16,7 +69,7 @@ body{margin:0;overflow-wrap:break-word;background:var(--bg);color:var(--ink);
 font:15px/1.5 ui-sans-serif,system-ui,-apple-system,"Segoe UI",Roboto,"Helvetica Neue","Noto Sans","Liberation Sans",Arial,sans-serif}
 .page{max-width:1240px;margin:0 auto;padding:0 clamp(14px,3vw,36px) 48px}
 .bar{display:flex;justify-content:space-between;align-items:center;padding:18px 0 8px}
-.mark{font-weight:700;letter-spacing:-.01em}.mark span{font-weight:400;color:var(--faint)}
+.mark{letter-spacing:-.01em;color:var(--soft)}.mark b{color:var(--ink)}
 button{font:inherit;color:inherit;background:none;border:1px solid var(--line);border-radius:6px;padding:3px 10px;cursor:pointer}
 button:hover{border-color:var(--faint)}button:focus-visible,a:focus-visible,[tabindex]:focus-visible{outline:2px solid var(--accent);
 outline-offset:2px}
@@ -105,6 +158,8 @@ border-top:2px solid var(--line)}
 .defs{display:grid;grid-template-columns:1fr;gap:10px 40px;margin:0;font-size:14px}.defs dt{font-weight:600}
 .defs dd{margin:0;color:var(--soft)}
 footer{margin-top:44px;padding-top:14px;border-top:1px solid var(--line);color:var(--faint);font-size:13px}
+${ofParts}
+${ofResults}
 @media (min-width:860px){.charts{grid-template-columns:repeat(2,minmax(0,1fr))}.wide{grid-column:1/-1}
 .facts,.verdicts,.defs{grid-template-columns:1fr 1fr}}
 @media (max-width:560px){body{font-size:14.5px}th,td{padding:5px 9px}.label{max-width:230px}

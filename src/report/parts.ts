@@ -1,12 +1,6 @@
-/** The building blocks of the report. */
-import { html, Markup } from '../../../base/text/html.ts'
-import { shownText } from '../../../base/text/fault-text.ts'
-
-/** The two parts about the scores. */
-export interface Sections {
-  readonly summary: Markup
-  readonly details: Markup | undefined
-}
+/** The building blocks of reports. */
+import { html, Markup } from '../base/text/html.ts'
+import { shownText } from '../base/text/fault-text.ts'
 
 /** A wider chart would be unreadable if it were shrunk to one column, so it scrolls instead. */
 const widestChart = 500
@@ -19,7 +13,7 @@ export function figure(image: string, caption: string): Markup {
 
 /** Charts side by side, or below each other on a phone. */
 export function figures(list: readonly (Markup | false | undefined)[]): Markup {
-  return html`<div class="charts">${list}</div>`
+  return html`<div class="cards">${list}</div>`
 }
 
 /** Large numbers, each with a name and a note. */
@@ -43,23 +37,28 @@ export function table(titles: readonly string[], rows: readonly Row[], kind = 'p
       html`<tr${isChosen && html` class="chosen"`}><th scope="row">${shownText(name)}${note && html`<small>${shownText(note)}</small>`}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`,
   )
   const head = titles.map((title) => html`<th scope="col">${title}</th>`)
-  return html`<div class="table" tabindex="0"><table class="${kind}"><thead><tr>${head}</tr></thead><tbody>${lines}</tbody></table></div>`
+  return html`<div class="scroll" tabindex="0"><table class="named ${kind}"><thead><tr>${head}</tr></thead><tbody>${lines}</tbody></table></div>`
 }
 
 /** Shows the flags in a text as code. */
-export function withFlags(text: string): Markup {
+export function withFlagsAsCode(text: string): Markup {
   const pieces = shownText(text).split(/(--[a-z-]+(?: (?:'[^']*'|\S*[^\s.,)]))?)/)
   return html`${pieces.map((piece, at) => (at % 2 === 1 ? html`<code>${piece}</code>` : piece))}`
 }
 
 /** A list of names, each with a text. */
 export function facts(list: readonly (readonly [name: string, text: string])[]): Markup {
-  return html`<dl class="facts">${list.map(([name, text]) => html`<div><dt>${shownText(name)}</dt><dd>${withFlags(text)}</dd></div>`)}</dl>`
+  return html`<dl class="terms">${list.map(([name, text]) => html`<div><dt>${shownText(name)}</dt><dd>${withFlagsAsCode(text)}</dd></div>`)}</dl>`
 }
 
 /** The box at the top of a report. It is green if `isGood`. */
 export function verdictBox({ headline, text }: { readonly headline: string; readonly text: string }, isGood: boolean): Markup {
-  return html`<section class="verdict${isGood && ' good'}" aria-label="Verdict"><b>${shownText(headline)}</b>${withFlags(text)}</section>`
+  return html`<div role="note" class="verdict${isGood && ' sound'}" aria-label="Verdict"><b>${shownText(headline)}</b>${withFlagsAsCode(text)}</div>`
 }
 
 export const withoutExamples = html`<p class="soft">This report shows no single rows. For examples and the worst mistakes, run <code>tutti evaluate</code> with <code>--save-rows</code>.</p>`
+
+/** A list of warnings or notes. */
+export function warningList(texts: readonly string[]): Markup {
+  return html`<ul class="warnings">${texts.map((text) => html`<li>${withFlagsAsCode(text)}</li>`)}</ul>`
+}
