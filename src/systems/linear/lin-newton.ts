@@ -127,8 +127,8 @@ export const linNewton = defineRoleSystem({
         origin.set(w)
         gainBefore = gain
         let isDown = false
-        // If no row has curvature, only the penalty limits the step, which can then be too long by many powers of ten.
-        const isFarTooLong = (): boolean => value > (1 + leastGain) * before
+        // If few rows have curvature, only the penalty limits the step, which can then be too long by many powers of ten.
+        const isFarTooLong = (): boolean => value > (1 + (hasCorners ? 1e-12 : leastGain)) * before
         for (let share = 1; !isDown && share > (isFarTooLong() ? 1e-30 : 1e-9); share /= 2) {
           for (let at = 0; at < w.length; at++) w[at] = origin[at] + share * moves[at]
           if (loss === 'softmax' && l1 > 0 && !options.positive)
