@@ -148,7 +148,7 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
     const [{ boxes, picture }] = JSON.parse(readFileSync(at('marked/predictions.json'), 'utf8'))
     expect([boxes.length, (await sharp(at(`marked/${picture}`)).metadata()).format]).toEqual([2, 'jpeg'])
     await result('predict @of-boxes @photos/images/1.jpg -o @marked/')
-    expect(readdirSync(at('marked'))).toEqual(['1.marked.jpg', 'predictions.json'])
+    expect(readdirSync(at('marked'))).toEqual(['1.marked.jpg', '_SUCCESS', 'predictions.json'])
     const inside = await tutti('predict', at('of-boxes'), at('photos/images'), '-o', `${at('photos/images/marked')}/`)
     expect(inside.stderr).toContain('would become photos')
     await using model = loadModel(at('of-boxes'))

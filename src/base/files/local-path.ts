@@ -1,4 +1,4 @@
-import { fstatSync, statSync } from 'node:fs'
+import { existsSync, fstatSync, realpathSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { ConfigError } from '../errors.ts'
 import { isAddress, shownAddress } from '../text/address.ts'
@@ -33,5 +33,6 @@ export function isSameFile(one: string | number, other: string | number): boolea
 /** Whether a path is a folder or lies below it, also through links. */
 export function isWithin(path: string, folder: string): boolean {
   const own = resolve(path)
-  return isSameFile(own, folder) || (dirname(own) !== own && isWithin(dirname(own), folder))
+  if (existsSync(own) && existsSync(folder) && realpathSync(own) === realpathSync(folder)) return true
+  return dirname(own) !== own && isWithin(dirname(own), folder)
 }

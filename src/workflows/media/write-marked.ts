@@ -1,10 +1,6 @@
-/** Writes the boxes or masks of photos into a folder: a picture of each photo, each mask as PNG, and a list in JSON. */
-import { randomUUID } from 'node:crypto'
-import { rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { isWithin, requireLocalPath } from '../../base/files/local-path.ts'
-import { faultText } from '../../base/text/fault-text.ts'
 import { withoutEnding } from '../../data/media/sources/source.ts'
 import { pixelsOfMask } from '../../data/media/targets/mask.ts'
 import type { Finding } from '../../data/media/targets/target-kind.ts'
@@ -16,7 +12,7 @@ import { openSources } from '../predict/jobs/sources.ts'
 import { markedPhoto, maskImage } from './pictures.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { readText } from '../../base/memory/machine.ts'
-import { openPartStore, unfinished } from '../../data/tables/part-store.ts'
+import { StagedFolder } from '../../data/tables/staged-folder.ts'
 
 const listFile = 'predictions.json'
 /** The limits of the longer side of a picture, in pixels. */
@@ -64,29 +60,22 @@ export async function writeMarked(
   const input = files.find((file) => isWithin(folder, file))
   if (input !== undefined)
     throw new ConfigError(`predict: the pictures in ${folder} would become photos of ${input} — expected a folder outside of it`)
-  using store = await openPartStore(folder)
-  const earlier = (await store.list()).filter((name) => !name.startsWith('.'))
   const own = listedIn(folder)
-  const other = earlier.find((name) => !own.has(name) && !name.startsWith(unfinished))
-  if (other !== undefined)
-    throw new ConfigError(faultText(`predict: ${folder} has other files`, 'only earlier predictions', other, 'name a new folder'))
-
-  const staging = unfinished + randomUUID()
-  using _ = { [Symbol.dispose]: () => rmSync(join(folder, staging), { recursive: true, force: true }) }
+  await using staged = await StagedFolder.open(folder, { isOwn: (name) => own.has(name), isInTheWay: () => true, others: 'other files' })
   const freeName = nameGiver()
   const entries: Entry[] = []
+  const moves: [string, string][] = []
   for await (const some of job.answer(markPhotos, {}, await openSources(files, job.opened, reading, job.context)))
     for (const { file, boxes, picture, mask } of some) {
       const name = freeName(withoutEnding(basename(file)))
       const entry = { file, picture: `${name}.marked.jpg`, mask: mask && `${name}.predicted.png`, boxes }
-      await store.write(`${staging}/${entry.picture}`, picture, true)
-      if (mask) await store.write(`${staging}/${entry.mask}`, mask)
+      moves.push([await staged.stage(picture), entry.picture])
+      if (mask) moves.push([await staged.stage(mask), entry.mask!])
       entries.push(entry)
     }
-  await store.write(`${staging}/${listFile}`, Buffer.from(`[\n${entries.map((entry) => JSON.stringify(entry)).join(',\n')}\n]\n`), true)
+  const list = await staged.stage(Buffer.from(`[\n${entries.map((entry) => JSON.stringify(entry)).join(',\n')}\n]\n`))
   // The list comes first, so that a job which is killed now leaves no picture that it does not name.
-  for (const name of earlier) if (name !== listFile) await store.remove(name)
-  for (const name of [listFile, ...entries.flatMap(namesOf)]) await store.move(`${staging}/${name}`, name)
+  await staged.finish([[list, listFile], ...moves])
 }
 
 /** One photo in the list. */
@@ -101,7 +90,7 @@ const namesOf = ({ picture, mask }: Entry): string[] => (mask ? [picture, mask] 
 function listedIn(folder: string): ReadonlySet<string> {
   const { entries } = objectIn(`{"entries":${readText(join(folder, listFile))}}`) ?? {}
   const isOwn = Array.isArray(entries) && entries.every((entry: Partial<Entry> | null) => typeof entry?.picture === 'string')
-  return new Set(isOwn ? [listFile, ...entries.flatMap(namesOf)] : [])
+  return new Set(isOwn ? [...entries.flatMap(namesOf), listFile] : [])
 }
 
 /** Photos of different folders may have one name. Some file systems ignore its case. */
