@@ -5,7 +5,7 @@ import { expectedBytesPerStep } from '../engine/dry-run/step-bytes.ts'
 import { metricOf } from '../nn/metrics.ts'
 import { keepRows } from '../engine/rows/data-reference.ts'
 import type { TrainJob } from '../engine/job/job.ts'
-import { ConfigError, TuttiError } from '../base/errors.ts'
+import { ConfigError, DivergedError, reworded, TuttiError } from '../base/errors.ts'
 import { warningScope } from '../base/warn.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
 import { chooseSystem } from './plan/choose-system.ts'
@@ -117,7 +117,8 @@ async function trainPrepared(spec: TrainSpec, prepared: ReturnType<typeof prepar
     if (best) models.best = best
     return { 'model.onnx': models.model, 'best.onnx': models.best?.model }
   }
-  const { record } = await runJob(spec, options, planJob, modelsOf).catch((error: unknown) => {
+  const { record } = await runJob(spec, options, planJob, modelsOf).catch(async (thrown: unknown) => {
+    const error = thrown instanceof DivergedError ? await withFirstLayer(thrown, prepared) : thrown
     // If all disks are full, these are the only copies of the models.
     if (error instanceof TuttiError) Object.assign(error, models)
     throw error
@@ -194,4 +195,20 @@ function recordedOptions(spec: TrainSpec, job: TrainJob): Record<string, unknown
   const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue, intraOpThreads, device, recompute }
   const settled = { optimizer, schedule, loss, microBatches, lastBatch, partition: withoutGroups(partition), evaluateEvery }
   return present({ ...asked, ...settled })
+}
+
+/** Names the layer and the row, if the initial model already fails. */
+async function withFirstLayer(
+  error: DivergedError,
+  { model, given = {}, spec, data }: ReturnType<typeof prepareModelAndRows>,
+): Promise<TuttiError> {
+  const { firstNonFinite } = await import('./first-non-finite.ts')
+  // The search only explains the error, so its own failure must not replace that.
+  const found = await firstNonFinite(model, given, spec.seed ?? 1, data).catch(() => undefined)
+  if (!found) return error
+  const what = `train: ${found.op} in the layer ${found.layer} gives NaN or infinity for training row ${found.row}, before any update`
+  return reworded(error, `${what} — expected a finite number (keep its input in range, for example by adding a small constant)`, {
+    ...error.details,
+    ...found,
+  })
 }

@@ -135,7 +135,7 @@ export function asScaled(rows: Dataset, scaled: ModelTable['scaled']): Dataset {
 }
 
 /** Converts features to the input of the model: ids stay unchanged, and other values become value·scale + shift. */
-function featuresFor({ inputs }: Model, { features: { values }, normalize: { scale, shift } }: Dataset): ArrayLike<number> {
+export function featuresFor({ inputs }: Model, { features: { values }, normalize: { scale, shift } }: Dataset): ArrayLike<number> {
   const [input] = Object.values(inputs)
   if ((input && inputType(input).dtype === 'int32') || (values instanceof Float32Array && scale === 1 && shift === 0)) return values
   return Float32Array.from(values, (value) => value * scale + shift)
