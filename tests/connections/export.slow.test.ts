@@ -99,7 +99,9 @@ describe.skipIf(!python)('Python computes the same', () => {
   })
 
   async function outputsOf(opened: TrainedModel): Promise<number[]> {
-    await using model = opened
+    // Python cuts a long text.
+    const { readsWhole: _, ...text } = opened.table.text ?? ({} as never)
+    await using model = opened.table.text ? new TrainedModel(opened.model, opened.values, { ...opened.table, text }) : opened
     if (model.table.text?.end === undefined) return [...(await model.predict(model.table.image ? [picture] : texts)).values]
     return [
       ...(

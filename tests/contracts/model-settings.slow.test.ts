@@ -5,7 +5,7 @@ import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadModel, loadPretrained } from '../../dist/index.js'
 import { tokenizerOf } from '../../src/nn/pretrained/tokenizer.ts'
 import { withoutEffect } from '../../src/nn/pretrained/unused-settings.ts'
-import { changedFiles, expected, farthest, tinyEncoder } from '../pretrained/tiny-encoders.ts'
+import { changedFiles, expected, farthest, tinyEncoder, loadCutting } from '../pretrained/tiny-encoders.ts'
 import { tempFolder } from '../temp-folder.ts'
 
 type Files = Record<string, object>
@@ -25,7 +25,7 @@ afterAll(() => warn.mockRestore())
 
 describe('as in Python', () => {
   it.each(python.embeddings.map(({ files, values }) => [files, values] as const))('a saved model embeds with %j', async (files, values) => {
-    const model = await loadPretrained(changedFiles(folder, 'bert', python.usual, files))
+    const model = await loadCutting(changedFiles(folder, 'bert', python.usual, files))
     model.save(join(folder, 'saved.onnx'))
     await using saved = loadModel(join(folder, 'saved.onnx'))
     expect(farthest((await saved.predict(python.texts)).values, values)).toBeLessThan(2e-5)

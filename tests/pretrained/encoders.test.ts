@@ -5,14 +5,14 @@ import { data, loadModel, loadPretrained } from '../../dist/index.js'
 import { hasHubModel } from '../hub.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { changedBert, expected, farthest, tinyEncoder } from './tiny-encoders.ts'
+import { changedBert, expected, farthest, loadCutting, tinyEncoder } from './tiny-encoders.ts'
 
 const folder = tempFolder('encoders')
 const { texts } = expected
 
 describe('an encoder', () => {
   it.each(Object.keys(expected.tiny))('%s predicts what transformers does, also after save and load', async (name) => {
-    await using model = await loadPretrained(tinyEncoder(name))
+    await using model = await loadCutting(tinyEncoder(name))
     const { values } = await model.predict(texts)
     expect(farthest(values, expected.tiny[name]!)).toBeLessThan(2e-5)
     model.save(join(folder, `${name}.onnx`))
@@ -29,7 +29,7 @@ describe('an encoder', () => {
   })
 
   it('gives each text the same embedding in any company and form', async () => {
-    await using model = await loadPretrained(tinyEncoder())
+    await using model = await loadCutting(tinyEncoder())
     const many = Array.from({ length: 37 }, (_, row) => texts[row % texts.length]!)
     const all = many.flatMap((_, row) => expected.tiny['bert']!.slice(8 * (row % texts.length), 8 * (1 + (row % texts.length))))
     const records = many.map((review, id) => ({ id, kind: 'x', review }))
@@ -40,7 +40,7 @@ describe('an encoder', () => {
   })
 
   it('takes the padding token from the tokenizer, because config.json may name the first token of every text', async () => {
-    await using model = await loadPretrained(changedBert(folder, { pad_token_id: 2 }))
+    await using model = await loadCutting(changedBert(folder, { pad_token_id: 2 }))
     expect(farthest((await model.predict(texts)).values, expected.tiny['bert']!)).toBeLessThan(2e-5)
   })
 

@@ -1,5 +1,6 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { loadPretrained, type TrainedModel } from '../../dist/index.js'
 
 /** The folder of an encoder with random weights, 40 positions and a vocabulary of a few words. */
 export const tinyEncoder = (name = 'bert'): string => join(import.meta.dirname, '..', 'golden', 'pretrained', name)
@@ -42,3 +43,9 @@ export function reviews(count: number): { id: string; text: string; label: strin
 /** The largest absolute difference of two arrays. */
 export const farthest = (a: ArrayLike<number>, b: ArrayLike<number>): number =>
   a.length === b.length ? Math.max(...Array.from(a, (value, at) => Math.abs(value - b[at]!))) : Number.NaN
+
+/** Like Python, this model cuts a long text instead of pooling its windows. */
+export async function loadCutting(folder: string): Promise<TrainedModel> {
+  const { model } = await loadPretrained(folder)
+  return await loadPretrained(folder, { maxTokens: (Object.values(model.inputs)[0] as { shape: readonly number[] }).shape[0]! })
+}

@@ -4,7 +4,6 @@ import { faultText } from '../../base/text/fault-text.ts'
 import { ConfigError, errorToJSON } from '../../base/errors.ts'
 import { outputNamed } from '../graph/graph.ts'
 import type { Encoded, EncoderReply, EncoderRequest, EncoderSetup } from '../../data/preprocessing/embedding/encoder-thread.ts'
-import { isOfHead } from '../adapt.ts'
 import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
 import type { TrainedModel } from './trained-model.ts'
 import type { ModelFolder } from '../pretrained/hub/model-folder.ts'
@@ -12,8 +11,9 @@ import { thisWorker } from '../../data/splits/this-worker.ts'
 import type { PredictorOptions } from '../predictor.ts'
 import { watchValues } from './unseen-values.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
+import { embedsTexts, readingWhole } from './pool-windows.ts'
 
-const { source, received, maxTokens, isBasic, place, port, sent } = workerData as EncoderSetup
+const { source, received, maxTokens, isBasic, cutsLong, place, port, sent } = workerData as EncoderSetup
 thisWorker.place = place
 let encoder: TrainedModel | undefined
 const files = new Map<string, string>()
@@ -30,7 +30,7 @@ async function load(): Promise<TrainedModel> {
   const { TrainedModel } = await import('./trained-model.ts')
   const options: PretrainedOptions = { ...(maxTokens && { maxTokens }), onProgress: (progress) => send({ progress }) }
   const { model, values, table } = await readPretrained(await openFolder(options), options, isBasic)
-  const loaded = watchValues(new TrainedModel(model, values, table))
+  const loaded = watchValues(new TrainedModel(model, values, readingWhole(table, !maxTokens && !isBasic && !cutsLong)))
   const got = otherKind(loaded)
   if (got === undefined) return loaded
   const what = `TextEmbedder: ${loaded.table.origin!.name} gives no text embeddings`
@@ -57,9 +57,7 @@ function otherKind({ model, table }: TrainedModel): string | undefined {
   if (!table.text) return 'a model that reads no text'
   const { shape } = outputNamed(model.graph, 'output')
   if (shape.length !== 2 || shape[0] !== 'batch') return 'a model that predicts tokens'
-  // The head of an imported ONNX file can have any name.
-  const hasHead = table.classes !== undefined || shape[1] === 1 || model.parameters.some(({ name }) => isOfHead(name))
-  return hasHead ? 'a model with a prediction head' : undefined
+  return embedsTexts(model, table) ? undefined : 'a model with a prediction head'
 }
 
 async function answer(request: EncoderRequest): Promise<Encoded | undefined> {

@@ -6,6 +6,7 @@ import { warn } from '../../base/warn.ts'
 import type { PretrainedOptions as FileOptions } from '../pretrained/read-pretrained.ts'
 import { TrainedModel } from './trained-model.ts'
 import { watchValues } from './unseen-values.ts'
+import { readingWhole } from './pool-windows.ts'
 
 /** Options of {@link loadPretrained}. */
 export interface PretrainedOptions extends FileOptions {
@@ -43,10 +44,11 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   requireOptions('loadPretrained', options, pretrainedOptions)
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
-  const { model, values, table, warning } = await withListeners(options, (watched) => readPretrained(from, watched))
+  const { model, values, table: read, warning } = await withListeners(options, (watched) => readPretrained(from, watched))
   throwIfAborted(options.signal, `loadPretrained: loading ${from}`)
   if (warning !== undefined) warn(warning)
   const { maxTokens, textColumn: column, textPair } = options
+  const table = readingWhole(read, maxTokens === undefined)
   if (!table.text && (maxTokens ?? column) !== undefined)
     throw new ConfigError(`loadPretrained: ${model.name} reads no texts — expected neither maxTokens nor textColumn (leave them out)`)
   if (textPair && (!table.text || column !== undefined))

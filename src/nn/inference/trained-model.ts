@@ -31,6 +31,7 @@ import { type Answerer, answerer } from './answerer.ts'
 import { predictRowsOf } from './predict-rows.ts'
 import { isUnseen, peekValues, watchValues } from './unseen-values.ts'
 import { requireDeviceChoice } from '../device-choice.ts'
+import { embedsTexts, poolWindows } from './pool-windows.ts'
 
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
@@ -90,8 +91,13 @@ export class TrainedModel implements AsyncDisposable {
     const isFree = kinds.object.fits(options) && options.batchSize === undefined && options.device !== 'gpu'
     const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined, options.intraOpThreads) : undefined
     const values = isUnseen(this) ? undefined : this.values
-    if (batchSize === undefined) return this.#kept.predict(rows, options, values, () => this.predictor(options), stop)
-    return this.#keptForFew.predict(rows, options, values, () => this.predictor({ ...options, batchSize }), stop)
+    const compute = (input: typeof rows): Promise<Predictions> =>
+      batchSize === undefined
+        ? this.#kept.predict(input, options, values, () => this.predictor(options), stop)
+        : this.#keptForFew.predict(input, options, values, () => this.predictor({ ...options, batchSize }), stop)
+    const { text } = this.table
+    const pools = text?.readsWhole && text.secondColumn === undefined && !areTokens(rows) && embedsTexts(this.model, this.table)
+    return pools ? poolWindows(this.model, text, rows, compute) : compute(rows)
   }
 
   /** Predicts one object for each row, as every model does. It accepts the rows and options of {@link predict}. */

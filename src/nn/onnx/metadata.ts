@@ -32,6 +32,8 @@ interface Metadata {
 /** A column, with the name of its graph input if that is different. */
 export interface ColumnJSON extends ColumnInfo {
   readonly input?: string
+  /** Set if every training row had a value, so that new rows must have the column. */
+  readonly isRequired?: true
 }
 
 /** Returns a function that gives a column a unique input name. A column may be unnamed, or have the name of a parameter. */
@@ -83,6 +85,8 @@ export interface TextJSON {
   readonly prompt?: string
   /** Whether a long text loses its start instead of its end. */
   readonly keepsEnd?: boolean
+  /** Set unless the user has asked for a cut. An embedding then pools the windows of a long text, and an answer in training must fit. */
+  readonly readsWhole?: true
   /** Whether texts are split without the corrections of the library, and cut by their characters. */
   readonly isBasic?: boolean
   /** The column that had the texts in training. */

@@ -81,6 +81,19 @@ export class Tokenizer {
     return [...this.before, ...(keepsEnd ? own.slice(Math.max(0, own.length - room)) : own.slice(0, room)), ...this.#after]
   }
 
+  /** Like {@link encode}, but a long text continues in further rows of equal length, up to `most` rows. */
+  windows(text: string, maxTokens: number, most: number): number[][] {
+    const around = this.before.length + this.#after.length
+    const first = this.encode(text, maxTokens + 1)
+    if (first.length <= maxTokens) return [first]
+    const room = maxTokens - around
+    const all = this.encode(text, most * room + around)
+    const own = all.slice(this.before.length, all.length - this.#after.length)
+    const count = Math.ceil(own.length / room)
+    const size = Math.ceil(own.length / count)
+    return Array.from({ length: count }, (_, at) => [...this.before, ...own.slice(at * size, (at + 1) * size), ...this.#after])
+  }
+
   /** The tokens of a whole text, without those around it. */
   ids(text: string): number[] {
     return this.#words ? this.#byWord(text, Infinity, this.#words) : this.#ids(text)

@@ -7,6 +7,7 @@ import { policyAnswerer } from '../../run/agents/policy-answerer.ts'
 import type { Forecaster } from '../../estimators/forecast/forecaster.ts'
 import { openForecaster, openSaved, type Saved } from '../../estimators/open-saved.ts'
 import type { Ranker } from '../../estimators/ranking/ranker.ts'
+import { readingWhole } from '../../nn/inference/pool-windows.ts'
 
 type Loaded = Saved | { readonly kind: 'forecaster'; readonly model: Forecaster }
 
@@ -64,7 +65,8 @@ async function shortened(trained: TrainedModel, maxTokens: number): Promise<Trai
   const { shorten, stepsOf } = await import('../../nn/shorten.ts')
   const { TrainedModel } = await import('../../nn/inference/trained-model.ts')
   const steps = stepsOf(trained.model)
-  if (maxTokens === steps) return trained
-  if (maxTokens >= 3 && maxTokens < steps) return new TrainedModel(shorten(trained.model, maxTokens), trained.values, trained.table)
+  const table = readingWhole(trained.table, false)
+  if (maxTokens === steps) return trained.table.text?.readsWhole ? new TrainedModel(trained.model, trained.values, table) : trained
+  if (maxTokens >= 3 && maxTokens < steps) return new TrainedModel(shorten(trained.model, maxTokens), trained.values, table)
   throw new ConfigError(faultText('predict: maxTokens is out of range', `3 to ${steps}`, maxTokens, 'leave it out for the default'))
 }

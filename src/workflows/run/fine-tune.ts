@@ -20,6 +20,7 @@ import { isTextTask, type OwnSettings, recipeOptions } from './own-settings.ts'
 import { type Recipe, recipeFor } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
 import { flagOf } from '../flags.ts'
+import { readingWhole } from '../../nn/inference/pool-windows.ts'
 
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */
 export function isTrained(model = ''): boolean {
@@ -81,7 +82,12 @@ export async function openTrained(
   output: Reporter,
 ): Promise<TrainedModel> {
   const asStored = rowRules?.readsModules === false ? { [changeGraph]: withoutTrainingFacts } : {}
-  if (isPretrained(name)) return openPretrained(name, { ...present({ maxTokens, imageSize }), ...asStored }, output)
+  if (isPretrained(name)) {
+    const opened = await openPretrained(name, { ...present({ maxTokens, imageSize }), ...asStored }, output)
+    if (!rowRules?.isLenient) return opened
+    const { TrainedModel } = await import('../../nn/inference/trained-model.ts')
+    return new TrainedModel(opened.model, opened.values, readingWhole(opened.table, false))
+  }
   const { loadModel } = await import('../../nn/inference/trained-model.ts')
   const trained = loadModel(findModelFile('run', name), asStored)
   if (trained.origin) output.note(`model ${originText(trained.origin)}`)

@@ -19,6 +19,8 @@ export interface EncoderOptions {
   readonly maxTokens?: number | undefined
   /** Whether to read the encoder with only its basic settings (default: false). */
   readonly isBasic?: boolean
+  /** Whether long texts are cut even without `maxTokens`. */
+  readonly cutsLong?: boolean
 }
 
 /** The `workerData` of the thread. */

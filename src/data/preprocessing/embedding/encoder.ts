@@ -20,6 +20,8 @@ export interface EncoderFacts {
   readonly probe: readonly number[]
   /** Whether it was read with only its basic settings. */
   readonly isBasic: boolean
+  /** Absent if long texts are always cut. */
+  readonly poolsLong?: true
 }
 
 const probeText = 'A quiet, moving film about 2 old friends.'
@@ -75,7 +77,14 @@ export class Encoder {
     this.files = { source: this.#source, origin, files }
     this.#keys = [name, this.#source].map((each) => keyOf(each, options))
     const probe = [...unitLength(values).subarray(0, probeValues)]
-    this.facts = { source: this.#source, origin, width: values.length, probe, isBasic: options.isBasic === true }
+    this.facts = {
+      source: this.#source,
+      origin,
+      width: values.length,
+      probe,
+      isBasic: options.isBasic === true,
+      ...(!options.cutsLong && { poolsLong: true }),
+    }
   }
 
   get #vectors(): Map<string, Float32Array> {
@@ -137,9 +146,10 @@ export class Encoder {
 const weightFiles = ['model.safetensors', 'onnx/model.onnx', 'model.onnx']
 
 /** The key of a folder includes the time of its weights, because a script may save another model there. */
-function keyOf(name: string, { maxTokens, isBasic = false }: EncoderOptions): string {
-  if (name.startsWith('hf:')) return `${name} ${maxTokens} ${isBasic}`
-  return `${resolve(name)} ${maxTokens} ${isBasic} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
+function keyOf(name: string, { maxTokens, isBasic = false, cutsLong = false }: EncoderOptions): string {
+  const form = `${maxTokens} ${isBasic} ${cutsLong}`
+  if (name.startsWith('hf:')) return `${name} ${form}`
+  return `${resolve(name)} ${form} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
 }
 
 function changedMs(path: string): number | undefined {

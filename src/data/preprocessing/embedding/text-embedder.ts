@@ -64,7 +64,7 @@ function encoderOf(facts: EncoderFacts, { model = defaultModel, maxTokens }: Tex
     new DataError(faultText(`${kind}: the encoder ${what}`, `the model of the fit in ${facts.source}`, got, 'restore it, or fit again'))
   // A folder that was given by a relative path may have moved together with the project.
   if (isLost && !existsSync(model)) throw fault('is missing', 'no such folder')
-  const encoder = Encoder.of(isLost ? model : facts.source, { maxTokens, isBasic: facts.isBasic })
+  const encoder = Encoder.of(isLost ? model : facts.source, { maxTokens, isBasic: facts.isBasic, cutsLong: !facts.poolsLong })
   const { width, probe } = encoder.facts
   // Another processor changes only the last digits.
   if (width === facts.width && probe.every((value, at) => Math.abs(value - facts.probe[at]) < 1e-4)) return encoder

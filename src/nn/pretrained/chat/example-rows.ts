@@ -23,6 +23,7 @@ export interface TokenRow {
   readonly input: readonly number[]
   readonly target: readonly number[]
   readonly isCut?: boolean
+  readonly losesAnswer?: boolean
 }
 
 /** The number of positions at which a model predicts a token. */
@@ -44,6 +45,13 @@ export function exampleRows(model: Model, text: TextJSON, examples: readonly Exa
     if (example.answer?.trim() === '') throw noAnswer('an empty text', row)
     return text.source ? pairRow(model, text, example, row) : continuedRow(exampleTokens(text, example, row), steps)
   })
+  const row = text.readsWhole ? rows.findIndex(({ losesAnswer }) => losesAnswer) : -1
+  if (row >= 0) {
+    const choices = `raise --max-tokens if the model allows it, or cut such rows with --max-tokens ${steps}`
+    throw new DataError(faultText(`${name}: the answer in row ${row} would lose its end`, `at most ${steps} tokens`, 'more', choices), {
+      row,
+    })
+  }
   const { length } = rows.filter(({ isCut }) => isCut)
   const fix = 'raise --max-tokens if the model allows it, or shorten the texts'
   if (length > 0) warn(`${name}: the model reads only a part of ${counted(length, 'long row')} of ${rows.length} (${fix})`)
@@ -57,7 +65,7 @@ function continuedRow({ tokens, counts }: MarkedTokens, steps: number): TokenRow
   // The first token stays, because many models need their start token.
   const kept = [tokens[0]!, ...tokens.slice(1 + skipped, 1 + skipped + steps)]
   const target = kept.slice(1).map((token, at) => (counts[1 + skipped + at] ? token : -1))
-  return { input: kept.slice(0, -1), target, isCut: excess > 0 }
+  return { input: kept.slice(0, -1), target, isCut: excess > 0, losesAnswer: excess > skipped }
 }
 
 function pairRow(model: Model, text: TextJSON, example: Example, row: number): TokenRow {
