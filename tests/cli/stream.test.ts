@@ -33,7 +33,18 @@ function start(...args: string[]) {
 
 it('prints predictions and reports the rest on standard error, and tutti predict uses its model', async () => {
   writeFileSync(at('rows.csv'), `${header}${linesOf(rows)}oops,1,red,low\n1,2,"=a,b",\n`)
-  const { exitCode, stdout, stderr } = await tutti('stream', at('rows.csv'), '--target', 'y', '--on-drift', 'reset', '--out', at('run'))
+  const { exitCode, stdout, stderr } = await tutti(
+    'stream',
+    at('rows.csv'),
+    '--target',
+    'y',
+    '--on-drift',
+    'reset',
+    '--bad-rows',
+    'skip',
+    '--out',
+    at('run'),
+  )
   expect(exitCode, stderr).toBe(0)
   expect(stdout).toMatch(/^row,class,probability\n1,,\n.*\n3000,\w+,[\d.]+\n3002,high,[\d.]+\n$/s)
   expect(stderr).toMatch(/^skipped row 3001 \(line 3002\): a cannot be read — expected a number.*'oops'$/m)

@@ -48,6 +48,7 @@ it('stream', slow, async () => {
       exact: { value: true, with: { source: rows.map((row) => ({ id: '=A1', ...row })), keep: ['id'] } },
       numeric: { value: ['x'], with: linesWith((row) => (row < 4 ? `$${row}` : `${row}`)) },
       text: { value: ['colour'] },
+      badRows: { value: 'skip', with: { source: [...lines, '1'] } },
       headerRow: { value: 2, with: { source: ['p,q,r,s', ...lines] } },
       dates: { value: 'day', with: linesWith((row) => `0${row}/02/2024`) },
       decimal: { value: ',', with: linesWith((row) => `${row}.500`) },

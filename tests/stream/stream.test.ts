@@ -177,7 +177,9 @@ describe('resume', () => {
   it('fails if a new source has only bad rows', slow, async () => {
     const out = join(folder, 'unrelated')
     await stream({ source: fileOf('first.csv', text), out })
-    await expect(stream({ source: fileOf('unrelated.csv', '1\n2\n'), resume: out })).rejects.toThrow(/every row of .*unrelated.csv is bad/)
+    await expect(stream({ source: fileOf('unrelated.csv', '1\n2\n'), resume: out, badRows: 'skip' })).rejects.toThrow(
+      /every row of .*unrelated.csv is bad/,
+    )
   })
 
   it('saves what it has learned before it throws the error of a source', slow, async () => {

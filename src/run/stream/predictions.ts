@@ -20,7 +20,7 @@ export interface RowPrediction {
 
 /** A prediction that was made before the model learned from its row. */
 export interface StreamPrediction extends RowPrediction {
-  /** The number of the row in the stream, from 1. Bad rows have numbers too, but no predictions. */
+  /** The number of the row in the stream, from 1. Bad rows have numbers too. */
   readonly row: number
   /** The columns of `keep`. */
   readonly kept?: Readonly<Record<string, string>>
@@ -40,6 +40,22 @@ export function withoutRows(rows: PredictedRows, numbers: readonly number[]): Pr
   if (!numbers.some((number) => number >= rows.numbers[0]!)) return rows
   const rest = <T>(values: ArrayLike<T>): T[] => Array.from(values).filter((_, at) => !numbers.includes(rows.numbers[at]!))
   return { numbers: rest(rows.numbers), kept: rest(rows.kept), predictions: rest(rows.predictions), details: rest(rows.details) }
+}
+
+/** Inserts an empty prediction for each of these row numbers. */
+export function withEmptyRows(rows: PredictedRows, bad: readonly number[], table: StreamTable): PredictedRows {
+  if (bad.length === 0) return rows
+  const places = new Map(rows.numbers.map((number, at) => [number, at]))
+  const numbers = [...rows.numbers, ...bad].sort((a, b) => a - b)
+  const filled = <T>(values: ArrayLike<T>, empty: T): T[] => numbers.map((number) => values[places.get(number) ?? -1] ?? empty)
+  const kept =
+    table.kept.length === 0
+      ? []
+      : filled(
+          rows.kept,
+          table.kept.map(() => ''),
+        )
+  return { numbers, kept, predictions: filled(rows.predictions, Number.NaN), details: filled(rows.details, Number.NaN) }
 }
 
 /** The names of the prediction and of its detail. */

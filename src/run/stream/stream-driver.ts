@@ -8,7 +8,7 @@ import type { State } from '../../engine/roles/role.ts'
 import type { Bookmark } from './bookmark.ts'
 import type { PredictionOutput } from './prediction-output.ts'
 import { Outbox } from './outbox.ts'
-import { withoutRows } from './predictions.ts'
+import { withEmptyRows, withoutRows } from './predictions.ts'
 import type { RowFeed } from './row-feed.ts'
 import type { PieceReader } from './rows/piece-reader.ts'
 import type { LabelledRows } from './rows/row-batch.ts'
@@ -189,7 +189,7 @@ export class StreamDriver {
     const step = this.#current as Step
     const { batch, place, rows, badRows } = step
     const predicted = { numbers: batch.numbers, kept: batch.kept, predictions: results.predictions, details: results.details }
-    this.outbox.send(withoutRows(predicted, start.openLine?.predicted ?? []))
+    this.outbox.send(withoutRows(withEmptyRows(predicted, batch.bad ?? [], table), start.openLine?.predicted ?? []))
     this.#finished = step
     for (const extreme of results.extremes) {
       const { name, date } = (valueColumns(table)[extreme.column] ?? table.target)!

@@ -15,7 +15,7 @@ import { buildFromSafetensors, decodeSafetensors, encodeSafetensors } from '../.
 import type { State } from '../../engine/roles/role.ts'
 import { predictionAt, type RowPrediction, type Predicted } from './predictions.ts'
 import { derive } from './rows/derived-features.ts'
-import { categoriesOf, type StreamTable, valueColumns } from './rows/stream-table.ts'
+import { categoriesOf, sharedCode, type StreamTable, valueColumns } from './rows/stream-table.ts'
 import { type Answerer, answerer, columnInputs } from '../../nn/inference/answerer.ts'
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
 import { type ColumnBlock, matchedTable, rawColumns, type TrainedColumns } from '../../data/preprocessing/column-block.ts'
@@ -107,9 +107,10 @@ export class StreamModel {
     const found = { predictions: new Float64Array(given.rows), details: new Float64Array(given.rows) }
     for (const { start, end } of cutRange({ start: 0, end: given.rows }, blockRows)) {
       const columns = table.features.map((_, j) => given.read(j, start, end))
-      for (const [j, { words }] of table.features.entries())
+      for (const [j, column] of table.features.entries())
         for (const [row, value] of columns[j]!.entries())
-          raw.features[row * width + j] = words && value >= words.length ? table.maxCategories - 1 : value
+          raw.features[row * width + j] =
+            column.words && value >= column.words.length ? sharedCode(table, column, given.columns[j]!.words![value]!) : value
       for (let row = 0; table.derived && row < end - start; row++)
         derive(table.derived, raw.features.subarray(row * width), columns.length, (j) => given.columns[j]!.words![columns[j]![row]!]!)
       block.fill(raw, 0, end - start, false)
@@ -134,7 +135,7 @@ export class StreamModel {
   [answerer](): Answerer {
     const { features, task, target, isNamed, maxCategories } = this.table
     const classes = task === 'classification' ? this.classes : undefined
-    const partlyListed = features.flatMap(({ words }, at) => (words?.length === maxCategories - 1 ? [at] : []))
+    const partlyListed = features.flatMap(({ words, codes = maxCategories }, at) => (words?.length === codes - 1 ? [at] : []))
     this.#answerer ??= {
       name: this.system.id,
       inputs: { ...columnInputs(columnsOf(this.table), 'float64'), partlyListed },

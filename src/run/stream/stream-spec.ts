@@ -10,6 +10,7 @@ import type { SpreadOptions } from '../options/spec.ts'
 import type { StreamPrediction } from './predictions.ts'
 import type { RowIterable } from './sources/iterable-source.ts'
 import type { StreamModel } from './stream-model.ts'
+import { badRowRules, type BadRows } from './rows/row-batch.ts'
 
 /** The part of a writable Node stream that tutti uses. It is declared here, so that programs compile without the types of Node. */
 export interface TextStream {
@@ -59,8 +60,10 @@ export interface StreamSpec extends Omit<SpreadOptions, 'memory' | 'passes'>, Pi
   readonly task?: keyof typeof taskNames
   /** Columns to copy in front of the predictions, such as an id. The model does not use them. */
   readonly keep?: readonly (string | number)[]
-  /** The number of codes for a text column, 2 to 256. The first texts get their own, and all later ones share the last (default: 50). */
+  /** The number of codes for a text column, 2 to 256. The first texts get their own, and later ones are hashed (default: 50, or 256 for many texts). */
   readonly maxCategories?: number
+  /** Whether a row that cannot be read ends the stream, gets an `empty` prediction, or gets none (default: `stop` for a file, else `empty`). */
+  readonly badRows?: BadRows
   /** Stop after this many more rows. The last message of a queue is always read to its end. */
   readonly rows?: number
   /** After drift, `report` keeps the model, and `reset` starts a new one (default: `report`). */
@@ -143,6 +146,7 @@ export const streamChecks: KnownOptions = {
   task: oneOf(...Object.keys(taskNames)),
   keep: csvOptions['ignore']!,
   maxCategories: integerIn(2, mostCategories),
+  badRows: oneOf(...badRowRules),
   rows: kinds.count,
   onDrift: oneOf('report', 'reset'),
   window: kinds.count,

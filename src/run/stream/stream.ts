@@ -231,6 +231,8 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
     const advice = spec.out === undefined && !parts.source.queue ? 'set out to keep them' : 'they follow when the stream continues'
     say(spec, `the predictions from row ${firstWaitingRow} on were not delivered before the stop (${advice})`)
   }
+  const { stoppedBy } = reader.batch
+  if (stoppedBy !== undefined) throw new DataError(shownText(`stream: ${name}, ${stoppedBy}; --bad-rows skip leaves such rows out`))
   const state = results[0]?.state ?? {}
   const [score, windowScore, kappa] = ['score', 'windowScore', 'kappa'].map((each) => state[`stream:${each}`]?.values[0] ?? Number.NaN)
   const endedBy = isClosed ? 'output' : driver.interruption.signal.aborted ? 'signal' : reader.batch.isComplete ? 'rows' : 'source'
@@ -266,7 +268,7 @@ function opener(
       ...reading,
       ...learner,
       keep: spec.keep ?? [],
-      maxCategories: spec.maxCategories ?? 50,
+      maxCategories: spec.maxCategories,
     })
     for (const text of notes) note(text)
     const unused = sample.csv
@@ -299,6 +301,8 @@ function readerOf(spec: StreamSpec, table: StreamTable, place: TextPlace, { rows
   const onBadRow = (row: number, line: number | undefined, message: string): void =>
     spec.onEvent?.({ type: 'badRow', row, ...(line !== undefined && { line }), message: shownText(message) })
   const batch = new RowBatch(table, { rows, badRows }, rows + (spec.rows ?? Number.POSITIVE_INFINITY), onBadRow)
+  const isFile = typeof spec.source === 'string' && spec.source !== '-' && !spec.follow && spec.queue === undefined
+  batch.badRows = spec.badRows ?? (isFile ? 'stop' : 'empty')
   batch.onNewColumn = (name, row) =>
     say(
       spec,

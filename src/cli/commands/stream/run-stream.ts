@@ -34,7 +34,7 @@ const sameNames = [
     'delimiter',
     'columns',
   ] as const),
-  ...(['headerRow', 'maxCategories', 'checkpointEverySeconds', 'resume', 'exact'] as const),
+  ...(['headerRow', 'maxCategories', 'badRows', 'checkpointEverySeconds', 'resume', 'exact'] as const),
 ]
 
 /** The parsed flags of `tutti stream`. */

@@ -27,7 +27,7 @@ Sources that do not end:
   ./producer | tutti stream --task anomalies --json
   tutti stream amqp://user:password@localhost --queue orders --target late
 
-A row without a target is only predicted. A bad row is reported and skipped, and so is a line above 1 MiB.
+A row without a target is only predicted. A row that cannot be read is bad, and so is a line above 1 MiB.
 Ctrl-C saves the model and the record, and exits with code 130. Use --resume to continue, and tutti predict to use the model.`
 
 const shared = [
@@ -74,7 +74,12 @@ export const addStream: AddCommand = (program, context) => {
     .option('--delimiter <character>', 'field separator of CSV (default: detected)')
     .option('--no-header', 'CSV has no header (default: detected)')
     .option('--columns <a,b>', 'names of the columns, if the rows have no header', argument(parseCells))
-    .option('--max-categories <n>', 'codes for a text column; all texts after the first ones share the last (default: 50)', count)
+    .option('--max-categories <n>', 'codes for a text column; later texts are hashed (default: 50, or 256 for many texts)', count)
+    .option(
+      '--bad-rows <rule>',
+      'for a row that cannot be read: stop, empty for an empty prediction, or skip (default: stop for a file, else empty)',
+      argument(parseOneOf(['stop', 'empty', 'skip'])),
+    )
     .optionsGroup('Record and output:')
     .addOption(
       pathOption(

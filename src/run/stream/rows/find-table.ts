@@ -1,5 +1,5 @@
 /** Decides the task and the columns of a stream from its first rows. */
-import { faultText } from '../../../base/text/fault-text.ts'
+import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { dateColumn } from '../../../data/readers/date-column.ts'
 import type { CsvOptions } from '../../../data/readers/csv-options.ts'
 import { numberOf } from '../../../data/readers/number-text.ts'
@@ -8,7 +8,7 @@ import { columnIndex, declaredTypes, findColumns, missingLabels, missingWords, n
 import { fewRows, isRowId } from '../../../data/row-id.ts'
 import { DataError } from '../../../base/errors.ts'
 import { isSupervised, type StreamTask } from '../../../systems/streams/parts/block.ts'
-import type { StreamTakes } from '../../../systems/streams/parts/running-preparation.ts'
+import { mostCategories, type StreamTakes } from '../../../systems/streams/parts/running-preparation.ts'
 import { columnKinds } from '../../../data/preprocessing/column-kinds.ts'
 import { uniqueNames } from '../../../data/preprocessing/column-names.ts'
 import { tableOf } from '../../../data/preprocessing/table.ts'
@@ -18,16 +18,22 @@ import type { Sample } from './first-rows.ts'
 import type { StreamColumn, StreamTable } from './stream-table.ts'
 import { personKindOf } from '../../../data/preprocessing/persons.ts'
 import { requireCertain } from '../../../data/assumption.ts'
+import { isWord } from '../../../data/readers/field-forms.ts'
+import { excerpt } from '../../../data/files/file-fault.ts'
 
 /** Integer targets are classes if they have at most this many values. Among few rows, they must also be at most this large. */
 const mostGuessedClasses = 20
+
+/** A column with more than `manyWords` texts in its first rows gets as many codes as possible. */
+const [usualCodes, manyWords] = [50, 40]
 
 /** The options that decide the table. */
 export interface TableChoices extends CsvOptions {
   /** The tasks among which the target chooses. */
   readonly tasks: readonly StreamTask[]
   readonly keep: readonly (string | number)[]
-  readonly maxCategories: number
+  /** The number of codes of a text column (default: chosen for each column). */
+  readonly maxCategories: number | undefined
   /** The input of the learner, if it gets derived features. */
   readonly derivesFor?: StreamTakes | undefined
 }
@@ -66,7 +72,9 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
       : { order: found.dates.get(field), note: '' }
     if (note !== '') notes.push(`${nameOfColumn(names, field)} ${note}`)
     const type = order ? { date: order } : isText ? { words: [] } : point === ',' ? ({ decimal: point } as const) : {}
-    const missing = marksOf(field)
+    const strays = found.strays.get(field) === 'missing' && !order && !isText ? [...new Set(presentIn(field).filter(isWord))] : []
+    if (strays.length > 0) notes.push(`${nameOfColumn(names, field)} has ${listed(strays.map(excerpt))}: such fields count as missing`)
+    const missing = strays.length > 0 ? [...(marksOf(field) ?? missingWords), ...strays] : marksOf(field)
     const unit = found.units.get(field)
     return {
       field,
@@ -136,18 +144,23 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   if (chosen === 'classification' && guess === 'regression')
     notes.push(`${nameOfColumn(names, field)} looks like values, but each different number is read as a class`)
   const target = field < 0 || chosen === 'clustering' ? undefined : columnOf(field, chosen !== 'regression')
+  const withCodes = (column: StreamColumn): StreamColumn => {
+    const hasMany = maxCategories === undefined && column.words && new Set(presentIn(column.field)).size > manyWords && !isText(column)
+    return hasMany ? { ...column, codes: mostCategories } : column
+  }
   const sampled = (column: StreamColumn) => ({ ...column, present: presentIn(column.field), isText: isText(column) })
   const derived = derivesFor ? chooseDerived(used.map(sampled), rows.length, derivesFor === 'codes and gaps') : []
   const table = {
     task: chosen,
     names: unique,
     isNamed: names !== undefined,
-    features: used,
+    features: used.map(withCodes),
     target,
     hasWholeClasses,
     person: persons[0]?.field,
     kept,
-    maxCategories,
+    maxCategories: maxCategories ?? usualCodes,
+    hashesOthers: true as const,
     csv,
   }
   return { table: derived.length > 0 ? { ...table, derived } : table, notes }

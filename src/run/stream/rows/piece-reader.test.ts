@@ -53,8 +53,8 @@ describe('CSV', () => {
       "9 12 x cannot be read — expected a number up to 1e100, got '1e200'",
     ])
     expect(numbers).toEqual([1, 2, 4, 7, 8, 10])
-    // All texts after the first two share the last code.
-    expect(features).toEqual([1, 0, 2, 1, 4, 2, 7, 2, 8, gap, 9, 0])
+    // All texts after the first two are hashed.
+    expect(features).toEqual([1, 0, 2, 1, 4, 0, 7, 0, 8, gap, 9, 0])
     expect(targets).toEqual([0, 1, 1, 2, gap, 2])
     expect(table.target?.words).toEqual(['a', 'b', '1'])
     // Only one row has the second text.

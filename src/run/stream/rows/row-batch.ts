@@ -5,13 +5,18 @@ import { missingLabels, missingWords } from '../../../data/readers/table-columns
 import { meaningOf, numbersIn } from '../../../data/preprocessing/table.ts'
 import { mostLiveClasses, type RawRows } from '../../../systems/streams/parts/live-rows.ts'
 import { derive } from './derived-features.ts'
-import { categoriesOf, type StreamColumn, type StreamTable, textOfCell } from './stream-table.ts'
+import { categoriesOf, sharedCode, type StreamColumn, type StreamTable, textOfCell } from './stream-table.ts'
 import { HiddenWords } from './hidden-words.ts'
+import { alikeFinder } from '../../../data/readers/alike-classes.ts'
+import { isMarker } from '../../../data/readers/mixed-column.ts'
 
 /** Longer texts get no code of their own, and cannot be classes. */
 const mostWordLength = 200
 /** The squares of larger numbers could overflow in the sums of a learner. */
 const largest = 1e100
+
+/** With more classes, a new one is not compared with the others. */
+const fewClasses = 100
 
 /** Further new columns get no note. */
 const mostNewColumns = 20
@@ -22,6 +27,8 @@ export interface LabelledRows extends RawRows {
   readonly numbers: readonly number[]
   /** The texts of the kept fields of each row; empty if no field is kept. */
   readonly kept: readonly (readonly string[])[]
+  /** The numbers of the bad rows that get an empty prediction. */
+  readonly bad?: readonly number[]
 }
 
 /** Converts the cells of a column to numbers. */
@@ -54,6 +61,7 @@ class ColumnReader {
       const { date, unit, isAmount, decimal = '.' } = this.column
       value = date || unit ? Number.NaN : (isAmount ? amountOf : numberOf)(text, decimal)
       if (Number.isNaN(value)) value = meaningOf(text, this.column)
+      if (Number.isNaN(value) && isMarker(text)) return Number.NaN
     }
     return Math.abs(value) <= largest ? value : undefined
   }
@@ -66,11 +74,12 @@ class ColumnReader {
     return this.#missing.has(word) ? Number.NaN : (this.#codes.get(word) ?? word)
   }
 
-  /** The code of a category that {@link codeIn} does not know. @param others - The code of all that get none of their own */
-  codeOfRare(word: string, person: string | number, others: number): number {
-    const code = word.length <= mostWordLength ? this.#hidden.codeOf(word, person, others) : undefined
+  /** The code of a category that {@link codeIn} does not know. */
+  codeOfRare(word: string, person: string | number, table: StreamTable): number {
+    const { codes = table.maxCategories } = this.column
+    const code = word.length <= mostWordLength ? this.#hidden.codeOf(word, person, codes - 1) : undefined
     if (code !== undefined && this.column.words![code] === word) this.#codes.set(word, code)
-    return code ?? others
+    return code ?? sharedCode(table, this.column, word)
   }
 
   /** Gives a new class the next code. */
@@ -79,6 +88,9 @@ class ColumnReader {
     return this.column.words!.push(word) - 1
   }
 }
+
+export const badRowRules = ['stop', 'empty', 'skip'] as const
+export type BadRows = (typeof badRowRules)[number]
 
 type OnBadRow = (row: number, line: number | undefined, problem: string) => void
 
@@ -93,6 +105,11 @@ export class RowBatch {
   openLine: { readonly mayCutTarget: boolean; readonly leavesBad: boolean; isLeft?: true } | undefined
   /** Is called once for each column that was not among the first rows. */
   onNewColumn: ((name: string, row: number) => void) | undefined
+  /** What happens to a bad row, besides its report. */
+  badRows: BadRows = 'skip'
+  /** The problem of the bad row that has ended the reading. */
+  stoppedBy: string | undefined
+  #bad: number[] = []
   readonly #seenNames: Set<string>
   #lastRow: number
   readonly #onBadRow: OnBadRow
@@ -154,7 +171,14 @@ export class RowBatch {
       return
     }
     this.counts.badRows++
-    this.#onBadRow(++this.counts.rows, line, problem)
+    const row = ++this.counts.rows
+    if (this.badRows === 'stop') {
+      this.#lastRow = row
+      this.stoppedBy = `${line === undefined ? `row ${row}` : `line ${line}`}: ${problem}`
+      return
+    }
+    if (this.badRows === 'empty') this.#bad.push(row)
+    this.#onBadRow(row, line, problem)
   }
 
   /** Adds a row, or rejects it. A bad row adds no category and no class. @param cells - In the order of `table.names` */
@@ -190,7 +214,8 @@ export class RowBatch {
   take(): LabelledRows {
     const { rows } = this
     const features = this.#features.slice(0, rows * this.width)
-    const taken = { rows, features, targets: new Float64Array(this.#targets), numbers: this.#numbers, kept: this.#kept }
+    const taken = { rows, features, targets: new Float64Array(this.#targets), numbers: this.#numbers, kept: this.#kept, bad: this.#bad }
+    this.#bad = []
     this.#targets = []
     this.#numbers = []
     this.#kept = []
@@ -203,12 +228,12 @@ export class RowBatch {
   }
 
   #learnWords(cells: ArrayLike<unknown>, first: number): void {
-    const { maxCategories, person } = this.table
+    const { person } = this.table
     const owner = (person !== undefined && textOfCell(cells[person])) || this.counts.rows
     for (const [j, reader] of this.#readers.entries()) {
       const { words, field } = reader.column
       if (!words || this.#features[first + j] !== -1) continue
-      this.#features[first + j] = reader.codeOfRare(reader.codeIn(textOfCell(cells[field])!) as string, owner, maxCategories - 1)
+      this.#features[first + j] = reader.codeOfRare(reader.codeIn(textOfCell(cells[field])!) as string, owner, this.table)
     }
   }
 
@@ -228,6 +253,8 @@ export class RowBatch {
     const start = word
     const whole = this.openLine?.mayCutTarget ? column.words.find((known) => known.startsWith(start)) : undefined
     if (whole !== undefined) return `the last line looks half written — expected ${excerpt(whole)} or a line end, got ${excerpt(text)}`
+    const alike = column.words.length < fewClasses ? alikeFinder(column.words)(word) : undefined
+    if (alike !== undefined) return alike
     const fault = (expected: string): string =>
       `${column.name} cannot be a class — expected ${expected}, got ${excerpt(text)} (if the targets are numbers, start again with task: 'values')`
     if (word.length > mostWordLength) return fault(`at most ${mostWordLength} characters`)

@@ -4,12 +4,15 @@ import type { StreamTask } from '../../../systems/streams/parts/block.ts'
 import type { ColumnInfo } from '../../../data/preprocessing/table.ts'
 import type { SourceTypes } from '../../../data/readers/source-types.ts'
 import { type DerivedFeature, derivedValues } from './derived-features.ts'
+import { hashOf } from '../../../engine/roles/shuffle.ts'
 
 /** A column that the model uses. The `words` of a text column grow while the stream is read. */
 export interface StreamColumn extends ColumnInfo {
   /** Its position in `names`. */
   readonly field: number
   readonly words?: string[]
+  /** Its number of codes, if that differs from `maxCategories`. */
+  readonly codes?: number
 }
 
 /** The format of CSV rows. */
@@ -36,15 +39,29 @@ export interface StreamTable {
   readonly person?: number | undefined
   /** The fields that are copied in front of the predictions. */
   readonly kept: readonly number[]
-  /** The number of codes of a text column. The last one is for all texts that have no code of their own. */
+  /** The number of codes of a text column. */
   readonly maxCategories: number
+  /** Whether the texts that come too late for a code of their own are spread over all codes. Otherwise they share the last one. */
+  readonly hashesOthers?: true
   /** Undefined if text is read as JSON Lines. */
   readonly csv: CsvFormat | undefined
 }
 
 /** The number of codes of each feature; 0 for numbers. */
 export function categoriesOf({ features, derived, maxCategories }: StreamTable): number[] {
-  return [...features.map(({ words }) => (words ? maxCategories : 0)), ...derivedValues(derived).map(({ categories }) => categories)]
+  return [
+    ...features.map(({ words, codes = maxCategories }) => (words ? codes : 0)),
+    ...derivedValues(derived).map(({ categories }) => categories),
+  ]
+}
+
+/** The code of a text that has none of its own. */
+export function sharedCode(
+  { maxCategories, hashesOthers }: StreamTable,
+  { words, codes = maxCategories }: StreamColumn,
+  word: string,
+): number {
+  return hashesOthers && words!.length >= codes - 1 ? hashOf(word, 'stream') % codes : codes - 1
 }
 
 /** Describes each value of a row for messages. */
