@@ -21,6 +21,8 @@ export interface ReadContext {
   readonly split?: OpenSplit
   /** Lets these workers read a large table. @internal */
   readonly tableWorkers?: TableWorkers
+  /** Set if a command or a script reads the user's table. @internal */
+  readonly isForUser?: true
   /** Lets those workers drop the texts of ids and keep free texts, except in the named columns. @internal */
   readonly dropsIds?: { readonly except: readonly string[] } | undefined
 }

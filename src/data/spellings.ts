@@ -58,3 +58,15 @@ export function anyCaseFinder(words: readonly string[]): (word: string) => numbe
   const folded = new Map(words.map((word, at) => [foldCase(word), at]))
   return (word) => exact.get(word) ?? folded.get(foldCase(word)) ?? -1
 }
+
+/** The category of an empty text, in a column in which NULL is the missing value. */
+export const blankText = '""'
+
+/** Returns a function that gives the only one of the words that equals a text in any case, or else undefined. */
+export function onlyInAnyCase(words: readonly string[]): (word: string) => string | undefined {
+  const groups = Map.groupBy(words, foldCase)
+  return (word) => {
+    const found = groups.get(foldCase(word))
+    return found?.length === 1 ? found[0] : undefined
+  }
+}

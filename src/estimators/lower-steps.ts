@@ -22,7 +22,7 @@ export function inputKind(step: Step): ElementKind {
 /** Declares the inputs of the graph and adds the first step. @param to - The dtype of the output */
 export function lowerFirstStep(step: Step, onnx: OnnxBuilder, to: ElementKind): string {
   if (step instanceof Transformer) {
-    const { columns } = step.fitted
+    const { columns, gaps } = step.fitted
     const inputs = new Map<string, string>()
     const nameOf = inputNames(columns, onnx)
     const named = (column: ColumnInfo): string => {
@@ -31,10 +31,10 @@ export function lowerFirstStep(step: Step, onnx: OnnxBuilder, to: ElementKind): 
       return input
     }
     const x = lowerPreparation(step.fitted, onnx, named, to)
-    // The metadata records two facts that the graph lacks: the format of each column in files, and the names of renamed inputs.
-    const table = columns.map(({ words: _, ...column }) => {
+    // The metadata records what the graph lacks: the format of each column in files, whether it had gaps, and the names of renamed inputs.
+    const table = columns.map(({ words: _, ...column }, at) => {
       const input = inputs.get(column.name) ?? column.name
-      return input === column.name ? column : { ...column, input }
+      return { ...column, ...(input !== column.name && { input }), ...(gaps?.includes(at) === false && ({ isRequired: true } as const)) }
     })
     onnx.describe(metadataKeys.table, JSON.stringify({ columns: table } satisfies TableJSON))
     return x

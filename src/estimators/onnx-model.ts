@@ -87,14 +87,16 @@ export class OnnxModel {
     const { columns = [] } = metadataOf(model.metadataProps, name).table ?? {}
     this.inputs = inputs.map(({ name: input, type }, at) => {
       const [, width] = type?.tensorType?.shape?.dim ?? []
-      const { input: _, ...known } = columns.find((column) => inputOf(column) === input) ?? { name: input! }
+      const { input: _, isRequired: _required, ...known } = columns.find((column) => inputOf(column) === input) ?? { name: input! }
       return { ...known, width: Number(width?.dimValue ?? 1) || 1, holdsWords: this.#elements[at] === textKind }
     })
     const categories = model.producerName === 'tutti' ? categoriesOf(graph) : undefined
     const withWords = this.columns.map((column, at) =>
       column.words ? { ...column, words: categories?.get(this.#names[at]) ?? [] } : column,
     )
-    this.#known = rawColumns(withWords, true)
+    const required = new Set(columns.filter(({ isRequired }) => isRequired).map((column) => column.name))
+    const gaps = withWords.flatMap((column, at) => (required.has(column.name) ? [] : [at]))
+    this.#known = { ...rawColumns(withWords, true), gaps }
     this.takesColumns =
       inputs.length > 1 ||
       inputs.every(({ name: input }) => columns.some((column) => inputOf(column) === input)) ||

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { readCsv } from '../data/readers/read-file.ts'
 import { wholeRows } from '../data/rows/whole-rows.ts'
-import { warnOfCodes } from './fit.ts'
+import { checkCodes } from './fit.ts'
 
 const path = join(mkdtempSync(join(tmpdir(), 'tutti-codes-')), 'people.csv')
 const rows = Array.from({ length: 30 }, (_, i) => `K${100 + i},${['cook', 'clerk'][i % 2]},${(i * 7) % 11}.5`)
@@ -21,28 +21,20 @@ it('names columns whose numbers were rounded', async () => {
     stamps,
     `at,day\n${rows.map((_, i) => `${1_700_000_001 + ((i * 7) % 11)},2024-01-${10 + (i % 9)}T10:0${i % 7}:01`).join('\n')}\n`,
   )
-  warnOfCodes(await readCsv(stamps, { target: 'none' }), true)
+  checkCodes(await readCsv(stamps, { target: 'none' }), true)
   expect(warn).toHaveBeenCalledExactlyOnceWith(
     expect.stringMatching(/day\) has times that float32 rounds.*at\) has integers that float32 rounds/),
     'TuttiWarning',
   )
-  warnOfCodes(await readCsv(stamps, { target: 'none', dtype: 'float64' }), true)
+  checkCodes(await readCsv(stamps, { target: 'none', dtype: 'float64' }), true)
   expect(warn).toHaveBeenCalledOnce()
 })
 
-it.each([
-  [
-    false,
-    /^fit: people\.csv is used without preprocessing: column 0 \(id\) is different .*; categories are treated as numbers in job: OneHotEncoder/,
-  ],
-  [true, /^fit: people\.csv is used without preprocessing: column 0 \(id\) is different in every row, like an id: .*'id'\]$/],
-])('names ids, and words where their codes are taken for quantities, once (splits columns: %s)', async (splitsColumns, text) => {
+it('names ids once, and refuses categories unless the learner only splits them', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
   const data = wholeRows(await readCsv(path))
-  warnOfCodes(data, splitsColumns)
-  warnOfCodes(data, splitsColumns)
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(text), 'TuttiWarning']])
-  const plain = await readCsv(path, { ignore: ['id', 'job'], target: 'none' })
-  warnOfCodes(plain, splitsColumns)
-  expect(warn).toHaveBeenCalledOnce()
+  checkCodes(data, true)
+  checkCodes(data, true)
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/without preprocessing: column 0 \(id\) is different/), 'TuttiWarning']])
+  expect(() => checkCodes({ ...data, categories: [null, ['a', 'b', 'c']] }, false)).toThrow('has categories')
 })

@@ -1,4 +1,4 @@
-import { listed } from '../base/text/fault-text.ts'
+import { faultText, listed } from '../base/text/fault-text.ts'
 import { onChosenWorkers } from './launch/auto-workers.ts'
 import { fitSize } from '../systems/job-sizes.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
@@ -8,7 +8,7 @@ import { widthOf } from '../data/sparse.ts'
 import { requireFinite } from '../data/require-finite.ts'
 import { joined } from '../data/rows/row-numbers.ts'
 import { requireLabels } from '../data/rows/unlabelled.ts'
-import { ConfigError } from '../base/errors.ts'
+import { ConfigError, DataError } from '../base/errors.ts'
 import type { NumericArray } from '../base/memory/dtype.ts'
 import type { RunRecord } from '../engine/records/record.ts'
 import type { AnySystem, ClassicalSystem, StatisticBuildContext, StatisticSystem } from '../systems/define.ts'
@@ -196,7 +196,7 @@ async function fitOnWorkers(spec: FitSpec, options: RunOptions): Promise<FitRun>
     const planned = await planFit({ ...spec, ...changes }, options)
     const { takesMissing, takesCodes } = codeOf(planned.system)
     // Systems that accept missing values use trees, and trees can split on category codes.
-    if (spec.data) warnOfCodes(spec.data, (takesMissing || takesCodes) === true)
+    if (spec.data) checkCodes(spec.data, (takesMissing || takesCodes) === true || spec.resume !== undefined)
     return planned
   })
   const { rows } = plan.job
@@ -207,26 +207,27 @@ async function fitOnWorkers(spec: FitSpec, options: RunOptions): Promise<FitRun>
   return { ...record, state: results[0]?.state ?? {}, ofRows, ...(spec.out === undefined ? {} : { dir: spec.out }) }
 }
 
-/** The datasets that {@link warnOfCodes} has seen. */
+/** The datasets that {@link checkCodes} has seen. */
 const told = new WeakSet<Dataset>()
 
 /**
- * Classical systems get no preprocessing. So this warns, once for each dataset, about ids, codes of categories, and rounded numbers.
+ * Classical systems get no preprocessing. So this warns, once for each dataset, about ids and rounded numbers.
  * @param splitsColumns - Whether the learner only splits columns, as trees do, so that codes suit it
+ * @throws {DataError} if the codes of more than two categories would count as numbers
  */
-export function warnOfCodes(data: Dataset, splitsColumns: boolean): void {
-  if (told.has(data)) return
-  told.add(data)
+export function checkCodes(data: Dataset, splitsColumns: boolean): void {
   const { name, rows, assumed = [], categories = [], featureNames } = data
   // Words that are all different are those of an id.
-  const words = categories.flatMap((column, at) => (column && column.length < rows ? [featureNames?.[at] ?? `column ${at}`] : []))
-  const notes = [
-    ...assumed.filter(({ kind }) => kind === 'id' || kind === 'precision').map(({ text }) => text),
-    ...(words.length === 0 || splitsColumns
-      ? []
-      : [`categories are treated as numbers in ${listed(words)}: OneHotEncoder encodes them as columns`]),
-  ]
-  if (notes.length > 0) warn(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`)
+  const words = categories.flatMap((column, at) =>
+    column && column.length > 2 && column.length < rows ? [featureNames?.[at] ?? `column ${at}`] : [],
+  )
+  if (words.length > 0 && !splitsColumns) {
+    const fix = 'use autofit, or a Pipeline with OneHotEncoder; OrdinalEncoder uses their codes as numbers'
+    throw new DataError(faultText(`fit: ${name} has categories`, 'numbers', `texts in ${listed(words)}`, fix))
+  }
+  const notes = assumed.filter(({ kind }) => kind === 'id' || kind === 'precision').map(({ text }) => text)
+  if (notes.length > 0 && !told.has(data)) warn(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`)
+  told.add(data)
 }
 
 /** Returns the values of a learned array. @throws {ConfigError} if the run has no array with this name */

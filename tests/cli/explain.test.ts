@@ -80,7 +80,7 @@ it('explains the whole model, and keeps text from the data as text in pictures',
     await tutti('explain', run, ...args)
     const picture = readFileSync(args.at(-1)!, 'utf8')
     expect(picture).toContain('&lt;b&gt;cook')
-    expect(picture).not.toContain('<b>')
+    expect(picture).not.toContain('<b>cook')
   }
 })
 

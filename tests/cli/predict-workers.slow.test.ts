@@ -91,10 +91,10 @@ it.each(['csv', 'jsonl', 'parquet'])('copies the columns in the names of the fol
   expect(await kept(`${table}/*/*/*.${format}`, '--keep-all', '--workers', '2')).toEqual(expected)
 })
 
-it('explains why CSV parts with a column in their folders, or with two decimal separators, are rejected', async () => {
+it('takes a column from the folders of CSV parts, and rejects two decimal separators', async () => {
   for (const folder of ['towns/town=Bonn', 'mixed']) mkdirSync(folder, { recursive: true })
   writeFileSync('towns/town=Bonn/0.csv', 'id,x\n1,2.5\n')
-  expect((await predict('towns')).stderr).toContain('town is only in the names of folders')
+  expect((await predict('towns', '--keep', 'id')).stdout).toMatch(/^1,/)
   for (const [at, x] of ['2,5', '2.5'].entries()) writeFileSync(`mixed/${at}.csv`, `x;town\n${`${x};Bonn\n`.repeat(1200)}`)
   expect((await predict('mixed')).stderr).toMatch(/1\.csv line 2: .* the same decimal separator/)
 })

@@ -18,7 +18,8 @@ import {
 const records = Array.from({ length: 40 }, (_, i) => ({ age: 20 + (i % 9), length: i % 7, stays: i % 9 > 4 ? 'yes' : 'no' }))
 const table = data.fromRecords(records, { target: 'stays' })
 const how = { fabric: 'virtual', workers: 1 } as const
-const pipeline = () => new Pipeline(['auto', new LogisticRegression()]).fit(table, how)
+const withGaps = data.fromRecords([...records, { age: null, length: null, stays: 'no' }], { target: 'stays' })
+const pipeline = (rows = table) => new Pipeline(['auto', new LogisticRegression()]).fit(rows, how)
 const network = async (more: { prepare?: 'auto' }) => {
   const learning = { optimizer: optim.sgd({ learningRate: 0.01 }), until: { steps: 2 }, globalBatchSize: 8 }
   return (await train({ data: table, model: (columns, outputs) => nn.mlp([columns, outputs]), ...learning, ...how, ...more })).model
@@ -39,7 +40,8 @@ describe.each<[string, boolean, () => Promise<Model>]>([
   ['the model of a stream', true, async () => (await stream({ source: records, ...how })).model],
   ['a network', false, () => network({})],
   ['a network with preprocessing', true, () => network({ prepare: 'auto' })],
-])('%s', (_, takesMissing, make) => {
+])('%s', (name, takesMissing, make) => {
+  const knowsGaps = name.startsWith('a pipeline') || name === 'a network with preprocessing'
   let model: Model
   const predict = (rows: unknown) => model.predictRows(rows as never)
   beforeAll(async () => {
@@ -64,7 +66,7 @@ describe.each<[string, boolean, () => Promise<Model>]>([
       await expect(predict(rows)).rejects.toMatchObject({ code: expect.stringMatching(/^(DATA|SHAPE|DTYPE)$/) })
   })
 
-  it('reads an absent key as null, alone and beside a good row', async () => {
+  it('refuses an absent key or reads it as null, alone and beside a good row', async () => {
     const outcome = (rows: object[]) =>
       predict(rows).then(
         (all) => all.at(-1),
@@ -72,7 +74,8 @@ describe.each<[string, boolean, () => Promise<Model>]>([
       )
     const expected = await outcome([{ age: null, length: 2 }])
     expect(expected).toEqual(takesMissing ? expect.objectContaining({ prediction: expect.any(String) }) : true)
-    expect([await outcome([{ length: 2 }]), await outcome([good, { length: 2 }])]).toEqual([expected, expected])
+    const ofAbsent = knowsGaps ? expect.objectContaining({ message: expect.stringContaining('column age is absent') }) : expected
+    expect([await outcome([{ length: 2 }]), await outcome([good, { length: 2 }])]).toEqual([ofAbsent, ofAbsent])
   })
 
   it('ignores other keys, and predicts nothing for no rows', async () => {
@@ -98,7 +101,7 @@ it('each model warns once of an absent key, whatever the number of rows is', asy
     [{ age: 23 }, good],
     [{ age: 23 }, good, good],
   ]
-  for (const model of [await pipeline(), await pipeline()])
+  for (const model of [await pipeline(withGaps), await pipeline(withGaps)])
     expect(await warningsOf(model, calls)).toEqual([expect.stringContaining('1 of 2 rows lacks length, which counts as a missing value')])
 })
 
@@ -133,6 +136,6 @@ it("a pipeline calls the methods of a user's subclasses with the rows of the cal
 })
 
 it('takes a key with another letter for another column', async () => {
-  const model = await pipeline()
+  const model = await pipeline(withGaps)
   expect(await model.predictRows({ ago: 3, length: 2 })).toEqual(await model.predictRows({ age: null, length: 2 }))
 })

@@ -8,6 +8,7 @@ import {
   optim,
   Pipeline,
   RandomForestClassifier,
+  DecisionTreeRegressor,
   Ridge,
   train,
   VotingClassifier,
@@ -137,13 +138,14 @@ describe.each<[string, string, () => Promise<string>]>([
     if (Object.hasOwn(row ?? {}, 'age')) await expectJudged([good, row as Row], outcome)
   })
 
-  it('reads an absent key as null, with a note', async () => {
+  it('refuses an absent key if training had no gaps there, and otherwise reads it as null', async () => {
     const rows = [
       { ...good, page: 1 },
       { ...ageless, page: 2 },
       { ...ageless, AGE: 55 },
     ]
     const outcome = await agreed(rows)
+    if (outcome.error?.includes('is absent')) return void expect(outcome.error).toContain('write age: null')
     for (const gap of [null, '', 'NA'])
       expect((await agreed([good, { ...good, age: gap }, { ...good, age: 55 }])).answers).toEqual(outcome.answers)
     if (abilities.includes('gaps')) expect(outcome.notes).toEqual([expect.stringContaining('1 of 3 rows lacks age')])
@@ -151,9 +153,10 @@ describe.each<[string, string, () => Promise<string>]>([
     await expectJudged(rows, outcome)
   })
 
-  it('refuses a file without a whole column, but not a request', async () => {
+  it('refuses a file without a whole column', async () => {
     expect(await served([ageless])).toEqual(await library([ageless]))
-    for (const file of [json, jsonLines, csv]) expect((await predicted(file([ageless]))).error).toContain('lacks column age')
+    for (const file of [json, jsonLines, csv])
+      expect((await predicted(file([ageless]))).error).toMatch(/lacks column age|column age is absent/)
   })
 
   it('names a new category and a number far outside the training range', async () => {
@@ -202,14 +205,14 @@ describe('a model whose training columns had no names', slow, () => {
 
 it('an estimator without preprocessing reads a file with names, with codes or with other names', async () => {
   const rows = customers.map((row, n) => ({ age: row.age, region: row.region, y: row.age + 10 * (n % 3) }))
-  const model = await new Ridge().fit(data.fromRecords(rows, { target: 'y' }), how)
+  const model = await new DecisionTreeRegressor().fit(data.fromRecords(rows, { target: 'y' }), how)
   const { prediction } = (await model.predictRows({ age: 30, region: 'south' }))[0]!
   for (const row of [
     { region: 'south', age: 30 },
     { age: 30, region: 1 },
     { age: 30, other: 1 },
   ])
-    expect((await command('predict', saved('ridge.safetensors', model), csv([row]))).predictions).toEqual([{ values: [prediction] }])
+    expect((await command('predict', saved('tree.safetensors', model), csv([row]))).predictions).toEqual([{ values: [prediction] }])
 })
 
 it.each([

@@ -1,8 +1,11 @@
 /** Every value of a file arrives, or tutti stops with the flag that decides it. Each case once gave a wrong answer. */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { data, load } from '../../dist/index.js'
+import { autofit, data, LinearSVC, load, loadPretrained, nn, optim, Ridge, stream, train } from '../../dist/index.js'
+import { parquetWriteBuffer } from 'hyparquet-writer'
+import sharp from 'sharp'
 import { tutti } from '../cli/run-command.ts'
 import { workingFolder } from '../working-folder.ts'
 
@@ -149,4 +152,208 @@ it('predictions do not join their input, and what a killed job has left is no pa
   expect((await data.readFile('parts', { target: 'none' })).rows).toBe(3)
   await tutti('predict', `of-${file}`, file, '-o', 'parts/b.csv')
   expect([existsSync(leftover), readdirSync('parts')]).toEqual([false, ['a.csv', 'b.csv']])
+})
+
+describe('a column in the names of folders', () => {
+  const rowsOf = (country: string) => Array.from({ length: 60 }, (_, x) => ({ x, y: x + (country === 'de' ? 0.5 : 500.5) }))
+  const contents = {
+    csv: (country: string) =>
+      `x,note,y\n${rowsOf(country)
+        .map(({ x, y }) => `${x},"5"" a,\nb",${y}`)
+        .join('\n')}\n\n`,
+    parquet: (country: string) =>
+      Buffer.from(
+        parquetWriteBuffer({
+          columnData: (['x', 'y'] as const).map((name) => ({ name, type: 'DOUBLE', data: rowsOf(country).map((row) => row[name]) })),
+        }),
+      ),
+  }
+
+  it.each(['csv', 'parquet'] as const)('is learned and predicted from %s', async (format) => {
+    for (const country of ['de', 'us']) {
+      mkdirSync(`by-${format}/country=${country}`, { recursive: true })
+      writeFileSync(`by-${format}/country=${country}/part-0.${format}`, contents[format](country))
+    }
+    expect(JSON.parse((await fitted(`by-${format}`, '--json')).stdout).r2).toBeGreaterThan(0.999)
+    const { predictions } = JSON.parse((await tutti('predict', `of-by-${format}`, `by-${format}`, '--keep', 'x', '--json')).stdout)
+    expect(predictions[61]).toEqual({ kept: { x: '1' }, values: [expect.closeTo(501.5, 1)] })
+    expect((await data.readFile(`by-${format}`, { ignore: ['country'] })).featureNames).not.toContain('country')
+    await expect(data.readFile(`by-${format}`, { target: 1 })).rejects.toThrow('positions are unclear')
+  })
+})
+
+it('an empty text differs from NULL in Parquet', async () => {
+  const texts = Array.from({ length: 90 }, (_, at) => ['', null, 'a'][at % 3]!)
+  const columnData = [
+    { name: 'x', type: 'STRING', data: texts },
+    { name: 'y', type: 'DOUBLE', data: texts.map((_, at) => 10.5 * (at % 3)) },
+  ] as const
+  writeFileSync('blank.parquet', Buffer.from(parquetWriteBuffer({ columnData: [...columnData] })))
+  await fitted('blank.parquet')
+  const fromScript = await (await load('of-blank.parquet')).predictRows([{ x: '' }, { x: null }])
+  const { predictions } = JSON.parse((await tutti('predict', 'of-blank.parquet', 'blank.parquet', '--json')).stdout)
+  for (const at of [0, 1])
+    expect([fromScript[at]!.prediction, predictions[at].values[0]]).toEqual(Array(2).fill(expect.closeTo(10.5 * at, 2)))
+})
+
+it('NA needs a decision among codes that also have empty fields', async () => {
+  const file = write('countries.csv', 'x,y', 60, (at) => `${['DE', 'NA', '', 'FR'][at % 4]},${at % 4}.5`)
+  expect(await fitted(file)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/--categorical x .* --missing-values NA/) })
+  await fitted(file, '--categorical', 'x')
+  expect(await answer(file, 'NA')).toBeCloseTo(1.5, 2)
+})
+
+it('a script keeps the digits of long ids', async () => {
+  const { features } = await data.readCsv(write('long.csv', 'x,y', 40, (at) => `${400_000_001 + (at % 4)},${at}`))
+  expect(new Set(features.values).size).toBe(4)
+})
+
+it('a bare linear model takes no categories for numbers', async () => {
+  const rows = await data.readFile(write('bare.csv', 'x,y', 30, (at) => `${'abc'[at % 3]},${100 * ((at % 3) % 2)}.5`))
+  await expect(async () => new Ridge().fit(rows)).rejects.toThrow('has categories')
+})
+
+it('yes and Yes are one class, unless the user declares the column', async () => {
+  const file = write('answers.csv', 'x,y', 40, (at) => `${at % 2},${['no', 'yes', 'No', 'YES'][at % 4]}`)
+  expect((await data.readFile(file)).classes).toEqual(['no', 'yes'])
+  expect((await data.readFile(file, { categorical: ['y'] })).classes).toHaveLength(4)
+  await tutti('fit', file, '--estimator', 'decision-tree', '--out', 'of-answers')
+  expect(JSON.parse((await tutti('evaluate', 'of-answers', file, '--json')).stdout).accuracy).toBe(1)
+})
+
+it('a placeholder needs a decision', async () => {
+  const file = write('weather.csv', 'x,y', 200, (at) => `${at % 20 === 3 ? -999 : (at % 37) / 2},${at % 37}.5`)
+  expect(await fitted(file)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/--missing-values=-999 .* --numeric x/) })
+  await expect(autofit(await data.readFile(file), { estimator: 'ridge' })).rejects.toThrow('placeholder')
+  for (const flags of [['--missing-values=-999'], ['--numeric', 'x']]) expect((await fitted(file, ...flags)).exitCode).toBe(0)
+})
+
+describe('a new row', () => {
+  it('needs the keys that every training row had', async () => {
+    const file = write('visits.csv', 'visits,age,y', 60, (at) => `${at % 7},${at % 5 ? at : ''},${at % 7}.5`)
+    await fitted(file)
+    const model = await load(`of-${file}`)
+    await expect(model.predictRows([{ age: 3 }])).rejects.toThrow('write visits: null')
+    expect(await model.predictRows([{ visits: 3 }, { visits: null, age: 3 }], { onNote() {} })).toHaveLength(2)
+    writeFileSync('absent.jsonl', '{"visits":1,"age":3}\n{"age":3}\n')
+    expect((await tutti('predict', `of-${file}`, 'absent.jsonl')).stderr).toContain('write visits: null')
+  })
+
+  it('finds the only category that fits in another case', async () => {
+    const file = write('regions.csv', 'x,y', 60, (at) => `${['north', 'south', 'east'][at % 3]},${150 - 50 * (at % 3)}.5`)
+    await fitted(file)
+    expect(await answer(file, 'North')).toBeCloseTo(150.5, 1)
+  })
+
+  it('must not contradict the decimal separator of training', async () => {
+    const file = write('commas.csv', 'x;y', 60, (at) => `${30 * at},5;${30 * at},5`)
+    await fitted(file)
+    await expect((await load(`of-${file}`)).predictRows([{ x: '1.250' }, { x: '0.75' }])).rejects.toThrow('two readings')
+    writeFileSync('points.csv', 'x\n1.250\n0.75\n')
+    expect((await tutti('predict', `of-${file}`, 'points.csv')).stderr).toContain('two readings')
+    expect((await tutti('predict', `of-${file}`, 'points.csv', '--decimal', '.')).exitCode).toBe(0)
+  })
+})
+
+describe('a stream', () => {
+  it('learns from rows with a level or a marker among numbers', async () => {
+    const rowOf = (at: number) => (at % 10 === 0 ? `3+,${at % 20 ? 'unknown' : 1.5},yes` : `${at % 3},${at % 7}.5,no`)
+    const run = await stream({ source: write('levels.csv', 'children,x,y', 600, rowOf), onEvent() {} })
+    expect(run).toMatchObject({ rows: 600, badRows: 0, model: { classes: ['yes', 'no'] } })
+  })
+
+  it('tells 200 shops apart', async () => {
+    const run = await stream({
+      source: write('shops.csv', 'shop,y', 8000, (at) => `s${(at * 7) % 200},${((at * 7) % 200) % 2 ? 'a' : 'b'}`),
+      onEvent() {},
+    })
+    expect(run.windowScore).toBeGreaterThan(0.95)
+  })
+
+  it('stops at a bad row of a file, and gives that of a live source an empty prediction', async () => {
+    const file = write('bad.csv', 'x,y', 30, (at) => (at === 20 ? '1,2,3' : `${at},${at % 2}`))
+    await expect(stream({ source: file, onEvent() {} })).rejects.toThrow(/line 22.*--bad-rows skip/)
+    expect(await stream({ source: file, badRows: 'skip', onEvent() {} })).toMatchObject({ rows: 30, badRows: 1 })
+    const rows: number[] = []
+    await stream({
+      source: [
+        { x: 1, y: 'a' },
+        { x: 2, y: 'b' },
+        { x: 1e300, y: 'a' },
+      ],
+      onEvent() {},
+      onPrediction: ({ row }) => void rows.push(row),
+    })
+    expect(rows).toEqual([1, 2, 3])
+  })
+})
+
+describe('a folder of images', () => {
+  it('keeps 16 bits', async () => {
+    for (const level of [60, 180]) {
+      mkdirSync(`deep/${level}`, { recursive: true })
+      await sharp(new Uint16Array(4).fill(level), { raw: { width: 2, height: 2, channels: 1 } })
+        .toColourspace('grey16')
+        .toFile(`deep/${level}/a.png`)
+    }
+    const { features } = await data.readFile('deep')
+    expect([...new Set(features.values)].map((value) => Math.round(257 * value))).toEqual([180, 60])
+  })
+
+  it('is turned upright', async () => {
+    mkdirSync('turned/a', { recursive: true })
+    await sharp({ create: { width: 4, height: 2, channels: 3, background: 'red' } })
+      .withMetadata({ orientation: 6 })
+      .toFile('turned/a/a.jpg')
+    expect((await data.readFile('turned')).features.shape).toEqual([1, 3, 4, 2])
+  })
+})
+
+it.each([
+  ['a line break in a cell', 'edges.csv', 'from,to,note\na,b,"x\ny"\nb,c,z\n', ['a', 'b', 'c']],
+  ["Excel's first line", 'edges.csv', 'sep=,\nfrom,to\na,b\nb,c\n', ['a', 'b', 'c']],
+  ['a title', 'edges.csv', 'Our friends\n\nfrom,to\na,b\nb,c\nc,a\n', ['a', 'b', 'c']],
+  ['a hash in a name', 'edges.tsv', 'from\tto\na\tApt # 4\na\tb\n', ['Apt # 4', 'a', 'b']],
+])('a list of edges may have %s', async (_, file, text, nodes) => {
+  writeFileSync(file, text)
+  expect((await data.readEdges(file)).vocabulary!.toSorted()).toEqual(nodes)
+})
+
+it('NaN names its first layer and row', async () => {
+  const model = nn.model('bad', { x: [1] }, ({ x }) => nn.dense(nn.log(nn.relu(x)), 1))
+  const rows = data.fromArrays({ features: [[1], [2], [-1], [3]], target: [0.5, 1, 2, 3] })
+  const run = train({ model, data: rows, optimizer: optim.sgd({ learningRate: 0.01 }), globalBatchSize: 4, until: { steps: 2 } })
+  await expect(run).rejects.toMatchObject({ code: 'DIVERGED', details: { op: 'log', row: 2 } })
+})
+
+it('the hinge loss reaches its optimum on columns of very different scales', async () => {
+  const waves = Array.from({ length: 100 }, (_, i) => Array.from({ length: 20 }, (_, j) => Math.sin(1 + i * (j + 1.3) + j * j)))
+  const x = waves.map((row) => row.map((wave, j) => Math.fround((1 + wave) * 0.2 * 2_250_000 ** (j / 19))))
+  const y = waves.map((row) => Math.sign(row.reduce((sum, wave, j) => sum + wave * Math.cos(j), 0)))
+  const model = await new LinearSVC({ loss: 'hinge' }).fit(x, y)
+  const [w, b] = [[...model.coef_], model.intercept_[0]!]
+  const hinges = x.map((row, i) => Math.max(0, 1 - y[i]! * row.reduce((sum, value, j) => sum + value * w[j]!, b)))
+  // An independent solver in NumPy gives this optimum.
+  expect((Math.hypot(...w, b) ** 2 / 2 + hinges.reduce((sum, each) => sum + each)) / 3.3113593).toBeCloseTo(1, 4)
+})
+
+it('a network needs two classes', async () => {
+  const { exitCode, stderr } = await tutti(
+    'run',
+    '--data',
+    write('one.csv', 'x,y', 30, (at) => `${at % 7},yes`),
+  )
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('at least two classes')])
+})
+
+it('the embedding of a long text depends on its end, unless the user asks for a cut', async () => {
+  const folder = join(import.meta.dirname, '../golden/pretrained/bert')
+  const texts = ['the', 'a'].map((end) => `${'it is good '.repeat(60)}${end}`)
+  const areEqual = async (options: object): Promise<boolean> => {
+    await using model = await loadPretrained(folder, options)
+    const { values, shape } = await model.predict(texts)
+    return values.slice(0, shape[1]).join() === values.slice(shape[1]).join()
+  }
+  expect([await areEqual({}), await areEqual({ maxTokens: 16 })]).toEqual([false, true])
+  await expect((await loadPretrained(folder)).predict(['it is good '.repeat(20_000)])).rejects.toThrow('too long')
 })

@@ -60,7 +60,7 @@ describe('forecasts', () => {
         horizon: { value: 2 },
         by: { value: 'shop' },
         duplicates: { value: 'sum' },
-        step: { value: '2 days' },
+        step: { value: '2 days', with: { duplicates: 'sum' }, result: (options) => result(options).catch(String) },
         gaps: { value: 'zero', with: { step: '12 hours' }, same: 'the nights are closed, and regular-series.test.ts has gaps' },
         known: { value: 'at', rejected: 'needs the future values of at' },
         holidays: { value: 'DE', with: { time: 'at' }, rejected: 'the times have no holidays' },

@@ -192,6 +192,6 @@ function testPartitions(folderOf: FolderOf, readFile: ReadFile): void {
     expect([...named.features.values]).toEqual([2023, 0, 1, 2023, 0, 2, 2023, 1, 3, 2024, NaN, 4])
     const lands = await folderOf({ 'land=DE/a.parquet': parquet(1), 'land=NA/a.parquet': parquet(2) })
     expect(await readFile(lands, { target: 'land' })).toHaveProperty('classes', ['DE', 'NA'])
-    await expect(readFile(await folderOf({ 'year=1/a.csv': csv(1) }), { target: 'year' })).rejects.toThrow('only in the names of folders')
+    expect(await readFile(await folderOf({ 'year=1/a.csv': csv(1) }), { target: 'year' })).toHaveProperty('targetName', 'year')
   })
 }

@@ -41,5 +41,5 @@ it('reads every cell of a long file that is split among threads', async () => {
   // The error names the right line, although another thread has read further.
   writeFileSync(path, `${text}1,plain,oops,yes\n${text.slice(text.indexOf('\n') + 1)}`)
   const lines = text.split('\n').length
-  await expect(data.readCsv(path)).rejects.toThrow(new RegExp(`line ${lines}: column 2 \\(count\\) is not a number`))
+  await expect(data.readCsv(path, { detect: 'basic' })).rejects.toThrow(new RegExp(`line ${lines}: column 2 \\(count\\) is not a number`))
 })

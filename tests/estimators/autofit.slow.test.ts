@@ -265,7 +265,7 @@ describe('autofit', () => {
   })
 
   it('rejects tables that cannot be learned', async () => {
-    await expect(autofit([{ a: 1 }] as never)).rejects.toThrow('use data.readFile or data.fromRecords')
+    await expect(autofit([{ a: 1 }] as never)).rejects.toThrow('a dataset or a path')
     await expect(autofit(ofValues(8))).rejects.toThrow('expected at least 10 training rows, got 6')
     await expect(autofit(data.fromArrays({ features: new Float32Array(40), shape: [20, 2] }))).rejects.toThrow('has no target to predict')
   })

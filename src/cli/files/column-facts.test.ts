@@ -47,11 +47,10 @@ test('columnsAlike names columns that differ only in case, except single letters
   expect(columnsAlike(named('t', 'age', 'T'))).toEqual([])
 })
 
-test('classesAlike warns of classes that differ only in case or spaces, except single letters', () => {
+test('classes that differ only in case or spaces become one, except single letters', () => {
   const rows = reviews(['so so', 'neg', 'SoSo'])
-  const note = expect.stringContaining("'SoSo' and 'so so' are learned as separate classes")
-  expect([...assumptions(rows), ...classesAlike(rows)]).toEqual([note])
-  expect(classesAlike({ ...rows, assumed: [] })).toEqual([note])
+  expect(rows.classes).toEqual(['neg', 'so so'])
+  expect([...assumptions(rows), ...classesAlike(rows)]).toEqual([expect.stringContaining("'so so' and 'SoSo' are read as one class")])
   expect(assumptions(reviews(['a', 'A', 'neg']))).toEqual([])
 })
 

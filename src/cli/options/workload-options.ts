@@ -93,7 +93,7 @@ function requireTaken(workload: AnyWorkload, given: Readonly<Record<string, unkn
 export function ownSettingsOf(settings: RunSettings, system?: AnySystem): OwnSettings {
   const { system: _, until: _until, steps, epochs, globalBatchSize, loss, partition, optimizer: name, ...others } = forWorkflow(settings)
   // Only the kind of the optimiser matters here. It decides the default model.
-  const optimizer = name && optimizers[name]({ learningRate: 1 })
+  const optimizer = name && usualOptimizer(name, 1, optimizers.adam())
   const train = present({ globalBatchSize, loss, partition, optimizer })
   return { ...others, ...present({ system }), until: present({ steps, epochs }), train } as OwnSettings
 }

@@ -1,4 +1,4 @@
-/** Splits a list of edges or nodes into fields. Unlike a table, such a file may have comments, and lines of different lengths. */
+/** Splits a list of edges or nodes into fields. Tables go through their reader. The lists of SNAP, KONECT and Matrix Market have comments. */
 import { present } from '../../base/present.ts'
 import { note } from '../../base/warn.ts'
 import { openByteStream } from '../files/byte-stream.ts'
@@ -11,6 +11,8 @@ import { warnOfUnused } from '../readers/unused-options.ts'
 import { type CellContext, cellBlocks } from '../tables/cell-blocks.ts'
 import { rowsOfCells } from '../tables/cells.ts'
 import { textOf } from '../tables/columns.ts'
+import { TextFile } from '../readers/csv-parts.ts'
+import { csvLayout } from '../readers/csv-records.ts'
 
 export interface LineOptions {
   /** The encoding of a text file (default: UTF-8, UTF-16 or Windows-1252, as detected). */
@@ -37,6 +39,7 @@ export async function* nodeLines(
   const { id } = await findReader(path)
   const isText = id === 'csv' || id === 'tsv'
   warnOfUnused('edges', options, [...(isText ? [] : ['encoding']), ...(id === 'xlsx' ? [] : ['sheet'])], `the format is ${id}`)
+  if (isText && (await isPlainTable(path, mayHaveSpaces))) return yield* tableLines(path, options, context)
   if (isText) {
     const splitter = new LineSplitter(path, mayHaveSpaces)
     const bytes = textBytes(await openByteStream(path, context), path, 'edges', options.encoding)
@@ -51,6 +54,25 @@ export async function* nodeLines(
   let line = 1
   for await (const { names, cellsAt } of cellBlocks(path, present({ sheet: options.sheet }), context))
     yield rowsOfCells(names.map((_, at) => cellsAt(at))).map((row) => ({ fields: row.map(fieldOf), line: line++, names }))
+}
+
+/** A list of single nodes has no delimiter to detect, and only lists that are no tables begin with a comment. */
+async function isPlainTable(path: string, hasOneColumn: boolean): Promise<boolean> {
+  if (hasOneColumn || !/\.[ct]sv(\.(gz|zst|zip))?$/i.test(path)) return false
+  await using file = await new TextFile(await openByteStream(path), {}).takeHead()
+  return !/^\s*[#%](\s|%|$)/m.test(Buffer.from(file.head).toString())
+}
+
+/** The names of nodes look like those of columns, so the caller decides whether a single first line is a header. */
+async function* tableLines(path: string, { encoding }: LineOptions, context: CellContext): AsyncGenerator<NodeLine[]> {
+  const options = present({ encoding })
+  const { skip, header } = await csvLayout(path, [path], options)
+  const hasHeader = header !== undefined && skip > 1
+  for await (const { names, cellsAt, lines } of cellBlocks(path, { ...options, header: hasHeader, keepsEmpty: false }, context)) {
+    const starts = lines!()
+    const rows = rowsOfCells(names.map((_, at) => cellsAt(at)))
+    yield rows.map((row, at) => ({ fields: row.map((cell) => fieldOf(cell).trim()), line: starts[at], ...(hasHeader && { names }) }))
+  }
 }
 
 /** A list or an object names no node. */

@@ -123,7 +123,7 @@ export function automaticPreparation(
       `data: ${name} names persons, and no other column is left — expected features (to use it, list it in --categorical)`,
     )
   }
-  return new ColumnTransformer(entries)
+  return Object.assign(new ColumnTransformer(entries), { isAutomatic: !rules.isLenient })
 }
 
 /** The target of a dataset. Encoders cannot use one with several columns. */

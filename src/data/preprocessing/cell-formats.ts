@@ -1,6 +1,6 @@
 /** New rows write dates and numbers as the training rows did. Their texts decide only what those did not show. */
 import { type DateOrder, daysOf, orderIn } from '../dates/date-text.ts'
-import { type DecimalPoint, amountOf } from '../readers/number-text.ts'
+import { amountOf, type DecimalPoint, hasTwoReadings, notationFault } from '../readers/number-text.ts'
 import type { ColumnInfo } from './table.ts'
 import type { KeyOrder, ReadingNotes } from './checked-rows.ts'
 import { isLocal, plainOrder, type PlainOrder, withRules } from '../dates/date-order.ts'
@@ -65,6 +65,9 @@ export class CellFormats implements KeyOrder {
   #ofNumbers(column: ColumnInfo, texts: readonly string[]): ColumnInfo | undefined {
     const { decimal: usual, ...withPoint } = column
     const point = this.given.decimal ?? usual
+    const needsPoint = (text: string): boolean => Number.isNaN(amountOf(text, ',')) && !Number.isNaN(amountOf(text, '.'))
+    const unclear = usual && !this.given.decimal && texts.some(needsPoint) ? texts.find(hasTwoReadings) : undefined
+    if (unclear !== undefined) throw notationFault(unclear, ',')
     if (point) return point === ',' ? { ...column, decimal: point } : withPoint
     const withComma = texts.filter((text) => text.includes(','))
     if (withComma.length === 0) return undefined

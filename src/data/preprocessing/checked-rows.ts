@@ -107,6 +107,7 @@ class KeyMatcher {
     const own = Object.keys(this.#rows[row] as Row)
     const id = JSON.stringify(own)
     const match = this.#matches.get(id) ?? matchKeys(own, this.#namesFor(own, row), usedColumns(this.#like), row, this.#areApart)
+    if (!this.#matches.has(id)) requireComplete(match, this.#like, row)
     this.#matches.set(id, match)
     for (const { name, similar } of match.absent) this.#notes?.lacks(name, similar)
     return match.keys
@@ -127,6 +128,16 @@ class KeyMatcher {
   /** A key is no misspelling of a name if some row has both, such as `page` and `age`. */
   readonly #areApart = (key: string, name: string): boolean =>
     this.#rows.some((each) => Object.hasOwn(each ?? {}, key) && Object.hasOwn(each ?? {}, name))
+}
+
+/** An absent key is usually a mistake of the caller, if every training row had a value there. */
+function requireComplete({ absent }: Match, like: TrainedColumns, row: number): void {
+  const { names } = layoutOf(like)
+  const lacking = like.gaps && absent.find(({ name }) => !like.gaps!.includes(names.indexOf(name)))
+  if (!lacking) return
+  const { name, similar } = lacking
+  const fix = `${similar === undefined ? '' : `rename ${similar} if it is ${name}, or `}write ${name}: null if the value is unknown`
+  throw cellFault(row, name, `predict: column ${name} is absent`, 'a value, as in all training rows', 'no such key', fix)
 }
 
 const asColumns = (names: readonly string[]) => names.map((name) => ({ name }))

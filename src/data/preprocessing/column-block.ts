@@ -10,6 +10,8 @@ import { matchColumns, type Table, type TableRows, tableOf } from './table.ts'
 export interface TrainedColumns extends Pick<Table, 'columns' | 'isNamed'> {
   /** The preprocessing. If it is present, the model reads only the columns that its parts list. */
   readonly parts?: readonly Part[]
+  /** The positions of the columns that had missing values. If it is present, a new row must name all other columns that are used. */
+  readonly gaps?: readonly number[]
   /** Another layout of a row that is a list: its length, and the position of each column in it. */
   readonly fields?: { readonly length: number; readonly places: readonly number[] }
 }

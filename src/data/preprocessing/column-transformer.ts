@@ -75,7 +75,7 @@ export class ColumnTransformer extends Transformer {
   }
 
   override clone(): this {
-    return new ColumnTransformer(this.transformers, this.options) as this
+    return Object.assign(new ColumnTransformer(this.transformers, this.options), { isAutomatic: this.isAutomatic }) as this
   }
 
   protected override rules(): readonly Step['rule'][] {

@@ -21,6 +21,8 @@ import type { ColumnInfo, Table, TableRows } from './table.ts'
 /** The fitted state of a transformer. */
 export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {
   readonly parts: readonly Part[]
+  /** The positions of the columns that had missing values, if that was recorded. */
+  readonly gaps?: readonly number[]
 }
 
 /** The `training` of each step of each part. */

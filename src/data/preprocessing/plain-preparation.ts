@@ -28,7 +28,9 @@ export function plainPreparation(rows: TableRows, takes: Taken = 'scaled', embed
     )
   // A recommender answers with its users and items.
   const hidesRows = takes !== 'codes' && hidesRowsOf(table, rules)
-  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true), hidesRows), ...embeddingSteps(takes, embedded)])
+  const steps = [...preparationSteps(takes, places(false), places(true), hidesRows), ...embeddingSteps(takes, embedded)]
+  // A recommender finds its users and items by their exact names.
+  return Object.assign(new ColumnTransformer(steps), { isAutomatic: takes !== 'codes' && !rules.isLenient })
 }
 
 /** The steps of {@link plainPreparation} for the numeric and the categorical columns at these positions. */

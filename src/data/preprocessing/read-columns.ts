@@ -10,6 +10,7 @@ import { remembered } from './remembered.ts'
 import { RowNotes } from './row-notes.ts'
 import { categoryCoder, type ColumnInfo, meaningOf, missingTexts, numbersIn, type Table, textFault } from './table.ts'
 import { isAmount } from '../readers/number-text.ts'
+import { blankText } from '../spellings.ts'
 
 export interface ColumnReading {
   /** The precision to which numbers are rounded. */
@@ -84,6 +85,7 @@ const codesOf = remembered((words: readonly string[]): Map<unknown, number> => {
   const codes = new Map(gaps)
   // Cells are compared in their normal form, so other spellings need the parser.
   for (const [code, word] of words.entries()) if (word !== '' && word === word.normalize()) codes.set(word, code)
+  if (codes.has(blankText)) codes.set('', codes.get(blankText)!)
   return codes
 })
 

@@ -12,7 +12,7 @@ import { lazyOf } from '../disk/lazy-tensor.ts'
 import { amountOf, boundOf, type DecimalPoint, numberOf } from '../readers/number-text.ts'
 import { measureOf } from '../readers/units.ts'
 import { missingWords } from '../readers/table-columns.ts'
-import { anyCaseFinder, findCategory, findSpelling, truthOf } from '../spellings.ts'
+import { anyCaseFinder, blankText, findCategory, findSpelling, onlyInAnyCase, truthOf } from '../spellings.ts'
 import { isSparse, widthOf } from '../sparse.ts'
 import { faultText, brief } from '../../base/text/fault-text.ts'
 import { ConfigError, type DataError, ShapeError } from '../../base/errors.ts'
@@ -43,6 +43,8 @@ export interface ColumnInfo {
   readonly missing?: readonly string[]
   /** The type that the user gave to the column. It overrides every guess. */
   readonly declared?: DeclaredType
+  /** Whether a new text matches the only category that equals it in any case. */
+  readonly takesAnyCase?: true
   /** Whether categories match in any case. All columns of a table have the same value, which also holds for its classes. */
   readonly ignoresCase?: boolean
 }
@@ -263,6 +265,7 @@ const paddedWords = remembered(
 )
 
 const finderOf = remembered(anyCaseFinder)
+const onlyFinderOf = remembered(onlyInAnyCase)
 
 /** Finds the codes of new values in a text column of training. It adds new categories to `words`, after the known ones. */
 export function categoryCoder(column: ColumnInfo) {
@@ -270,12 +273,15 @@ export function categoryCoder(column: ColumnInfo) {
   const missing = missingOf(column)
   const words = [...known]
   const numbers = numbersOfWords(known)
-  const others = new Map(missing.map((text) => [text, Number.NaN]))
+  const others = new Map([...missing, blankText].map((text) => [text, Number.NaN]))
   const has = (word: string): boolean => numbers.has(word) || others.has(word)
   // An ONNX file of another library does not list its categories, so it gets the texts unchanged.
   const isListed = known.length > 0
   const isKnown = (word: string): boolean => isListed && (numbers.has(word) || missing.includes(word))
-  const inAnyCase = (word: string): string | undefined => (column.ignoresCase ? known[finderOf(known)(word)] : undefined)
+  const inAnyCase = (word: string): string | undefined => {
+    if (column.ignoresCase) return known[finderOf(known)(word)]
+    return column.takesAnyCase && onlyFinderOf(known)(word)
+  }
   const ofText = (given: string): number => {
     const word = withZeros(given, known, isKnown)
     const spelling = findSpelling(word, has) ?? findCategory(word, isKnown) ?? paddedWords(known).get(word.trim()) ?? inAnyCase(word)
@@ -325,7 +331,7 @@ function matchWords(own: readonly string[], column: ColumnInfo): MatchedWords {
   let coder: ReturnType<typeof categoryCoder> | undefined
   const codes = own.map((word, code) => {
     // A model does not list free texts, so they keep their codes.
-    if (known.length === 0) return word.length <= longest && missing.includes(word) ? Number.NaN : code
+    if (known.length === 0) return word === blankText || (word.length <= longest && missing.includes(word)) ? Number.NaN : code
     if (numbers.has(word)) return numbers.get(word)!
     coder ??= categoryCoder(column)
     return coder.ofText(word)
@@ -360,7 +366,7 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
     if (column.date) return (value) => (gaps.includes(value) ? Number.NaN : daysOfNumber(value))
     return gaps.length === 0 ? undefined : (value) => (gaps.includes(value) ? Number.NaN : value)
   }
-  const isMissing = (word: string): boolean => missing.includes(word) || missing.includes(word.trim())
+  const isMissing = (word: string): boolean => word === blankText || missing.includes(word) || missing.includes(word.trim())
   const parse = (format: ColumnInfo): number[] => words.map((word) => (isMissing(word) ? Number.NaN : meaningOf(word.trim(), format)))
   const usual = parse(column)
   // Training dates such as 2024-12-31 do not tell the order of 05/03/2024, but the other new rows may.

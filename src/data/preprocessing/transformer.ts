@@ -17,13 +17,14 @@ import { ifLarge } from './passes/unsplit.ts'
 import { groupsOf, usedCategories, withGroups } from './training-table.ts'
 import { readSavedJson } from './read-saved-json.ts'
 import { isTargetRule, type Part, type Step } from './rule.ts'
-import { type Table, type TableRows, tableOf } from './table.ts'
+import { type ColumnInfo, type Table, tableOf, type TableRows } from './table.ts'
 import { respelled } from '../../base/spellings.ts'
 import { warningScope } from '../../base/warn.ts'
 import { foldRuleOf, setFoldRule } from '../rows/fold-rule.ts'
 import { type ColumnBlock, isColumnBlock } from './column-block.ts'
 import { upgraded } from '../../stored/format.ts'
 import { preparationFormat } from '../../stored/preparation.ts'
+import { columnsWithGaps } from './columns-with-gaps.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
@@ -50,6 +51,8 @@ function refuseFitOptions(who: string, given: readonly unknown[]): void {
   if (name) throw new ConfigError(`${who}.fit: ${name} has no effect, because all rows count equally (leave it out)`)
 }
 
+const withAnyCase = (column: ColumnInfo): ColumnInfo => (column.words?.length ? { ...column, takesAnyCase: true } : column)
+
 /** A dataset with new columns. If the rows are a dataset, it keeps their name, target and classes. */
 function withColumns(rows: TransformedRows | ColumnBlock, columns: Partial<DatasetParts> & Pick<Dataset, 'features'>): Dataset {
   const made = { normalize: { scale: 1, shift: 0 }, ...columns }
@@ -67,6 +70,8 @@ export abstract class Transformer {
   readonly steps: readonly Step[]
   /** The output is sparse if its fraction of non-zero values is below this. */
   protected sparseThreshold = 0.3
+  /** Whether tutti has chosen the steps. New rows must then have the columns without gaps, and categories match in any case. @internal */
+  isAutomatic = false
   #fitted: Fitted | undefined
 
   /** @param known - The validation rule of each option */
@@ -102,7 +107,9 @@ export abstract class Transformer {
     using _warnings = warningScope()
     const table = withGroups(tableOf(rows), groupsOf(rows))
     const { parts, ...fitted } = learn(table, this.partsOf(table), givenTarget(rows, table.rows, y, use), ifLarge(rows), known)
-    this.#fitted = { ...fitted, parts: withTrainings(parts) }
+    const gaps = this.isAutomatic && isDataset(rows) ? columnsWithGaps(rows) : undefined
+    const columns = this.isAutomatic ? fitted.columns.map(withAnyCase) : fitted.columns
+    this.#fitted = { ...fitted, columns, ...(gaps && { gaps }), parts: withTrainings(parts) }
     return parts.map(({ steps }) => steps.map(({ training }) => training))
   }
 

@@ -6,7 +6,7 @@ import type { CsvOptions } from './csv-options.ts'
 import type { TextHead } from './csv-cells.ts'
 import { countNotes, findHeader } from './csv-header.ts'
 import type { CsvLayout, TextRecord } from './detected.ts'
-import { findPoint, numberOf } from './number-text.ts'
+import { findPoint, hasTwoReadings, notationFault, numberOf } from './number-text.ts'
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
 import type { SelectingOptions } from './table-options.ts'
@@ -111,6 +111,12 @@ function settlePoint(
 ): { readonly point: '.' | ','; readonly notes: readonly Assumption[] } {
   if (decimal) return { point: decimal, notes: [] }
   const { point, example } = pointIn(rows, (usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',', numberColumns)
+  const trained = usualDecimal ?? '.'
+  const contradicts = numberColumns && point !== trained && !(usualDecimal && example)
+  const unclear = contradicts
+    ? rows.flatMap(({ fields }) => numberColumns.map((column) => fields[column] ?? '')).find(hasTwoReadings)
+    : undefined
+  if (unclear !== undefined) throw notationFault(unclear, trained)
   if (example === undefined) return { point, notes: [] }
   if (usualDecimal) return { point: usualDecimal, notes: [] }
   const other = point === '.' ? ',' : '.'

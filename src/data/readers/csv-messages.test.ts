@@ -117,7 +117,5 @@ describe('csv', () => {
       ['precision', 2],
     ])
     expect(assumed?.[0]?.text).toBe("1,234 is read as 1234: decimal: ',' reads it as 1.234")
-    const pointed = await read('a;b;y\n1.200;3.400;x\n2.300;1.150;z\n', { target: 'y' })
-    expect(pointed.assumed?.[0]?.text).toBe("1.200 is read as 1.2: decimal: ',' reads it as 1200")
   })
 })

@@ -14,6 +14,7 @@ import { withoutNotes } from './table-end.ts'
 import type { Assumption } from '../assumption.ts'
 import { columnOrder, partFault } from './parts.ts'
 import type { PieceStream } from './splits/text-piece.ts'
+import { withFolderKeys } from './csv-folders.ts'
 
 /** The layout is detected from this many lines or bytes, whichever limit is reached first. */
 const headLines = 1001
@@ -25,7 +26,8 @@ const leastRows = 10
 export class TextFile implements AsyncDisposable {
   readonly stream: PieceStream
   /** The bytes after `head`. */
-  readonly pieces: AsyncGenerator<Uint8Array>
+  pieces: AsyncGenerator<Uint8Array>
+  readonly #source: AsyncGenerator<Uint8Array>
   head: Uint8Array = new Uint8Array(0)
   /** Whether `head` is the whole text. */
   isWhole = false
@@ -35,9 +37,9 @@ export class TextFile implements AsyncDisposable {
   constructor(stream: PieceStream, { encoding }: CsvOptions, { dropsEmptyEnd = false, isSheet = false, hasOnlyRows = false } = {}) {
     this.stream = stream
     this.pieces = textBytes(stream, stream.path, 'csv', encoding)
-    if (stream.endsAtCut) return
-    if (!hasOnlyRows) this.pieces = withoutNotes(this.pieces, isSheet, (note) => this.assumed.push(note))
-    if (dropsEmptyEnd) this.pieces = withoutEmptyEnd(this.pieces)
+    if (!stream.endsAtCut && !hasOnlyRows) this.pieces = withoutNotes(this.pieces, isSheet, (note) => this.assumed.push(note))
+    if (!stream.endsAtCut && dropsEmptyEnd) this.pieces = withoutEmptyEnd(this.pieces)
+    this.#source = this.pieces
   }
 
   /** Extends `head` until it has enough bytes or lines. */
@@ -55,9 +57,19 @@ export class TextFile implements AsyncDisposable {
     return this
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.pieces.return(undefined)
+  /** Passes the whole text through `change`, piece by piece. */
+  convert(change: (piece: Uint8Array) => Uint8Array): void {
+    this.head = change(this.head)
+    this.pieces = changedPieces(this.#source, change)
   }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#source.return(undefined)
+  }
+}
+
+async function* changedPieces(pieces: AsyncIterable<Uint8Array>, change: (piece: Uint8Array) => Uint8Array): AsyncGenerator<Uint8Array> {
+  for await (const piece of pieces) yield change(piece)
 }
 
 /** Where the rows of one file begin, and the order of its columns. */
@@ -94,7 +106,8 @@ export class CsvHeads {
       if (file.head.length > 0) got = file.head.includes(34) ? 'a quoted field that does not end' : 'empty lines'
       if (!file.isWhole) break
     }
-    if (layout) return more.length > 0 ? withSample(layout, [...layout.sample, ...more], this.#options) : layout
+    if (layout && more.length > 0) layout = withSample(layout, [...layout.sample, ...more], this.#options)
+    if (layout) return withFolderKeys(layout, files[0], this.#options)
     throw noRows({ area: 'csv', path, line: 1 }, got, 'check the path')
   }
 

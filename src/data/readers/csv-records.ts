@@ -16,6 +16,7 @@ import { availableCores } from '../../base/memory/machine.ts'
 import { filesOf, type OpenSplit, pieceOf } from './splits/file-split.ts'
 import { openPiece } from './splits/text-piece.ts'
 import { type LineNotes, listNotes } from './line-notes.ts'
+import { fieldAdder, storedLayout } from './csv-folders.ts'
 
 /** Consecutive records of a CSV file, with `layout.width` cells each. */
 export interface RecordBlock {
@@ -100,8 +101,11 @@ export async function* csvRecords(
   const startOf = async (file: TextFile): Promise<PartStart> => {
     await using whole = pieceOf(split) && (await open(file.stream.path))
     letters.sample((whole ?? file).head)
-    const start = isAlone ? layout : heads.startOf(whole ?? file, layout)
-    return file.stream.startsAtCut ? { ...start, skipLines: 0 } : start
+    const start: PartStart = isAlone ? layout : heads.startOf(whole ?? file, storedLayout(layout))
+    const keys = layout.folderKeys ?? []
+    if (keys.length > 0) file.convert(fieldAdder(layout, file.stream.path))
+    const order = start.order && [...keys.keys(), ...start.order.map((place) => keys.length + place)]
+    return { ...start, ...(order && { order }), ...(file.stream.startsAtCut && { skipLines: 0 }) }
   }
   let parser: CellParser | undefined
   let quoteNote: Assumption | undefined
@@ -113,7 +117,10 @@ export async function* csvRecords(
       const start = await startOf(file)
       if (!parser) {
         // Conversion to UTF-8 can grow UTF-16 by a factor of 1.5, and other encodings by a factor of 3.
-        const contentBytes = stream.isPacked || files.length > 1 ? Infinity : stream.fileBytes * (options.encoding === undefined ? 1.5 : 3)
+        const contentBytes =
+          stream.isPacked || files.length > 1 || layout.folderKeys
+            ? Infinity
+            : stream.fileBytes * (options.encoding === undefined ? 1.5 : 3)
         const fullRecords = split ? 0 : layout.skip
         parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? fullRecords : undefined, thread, split !== undefined)
       }

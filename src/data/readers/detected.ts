@@ -28,6 +28,8 @@ export interface CsvLayout extends CellSyntax {
   readonly width: number
   /** The column names. Undefined if neither a header nor an option gives them. */
   readonly names: readonly string[] | undefined
+  /** The first columns, if they come from the names of folders. */
+  readonly folderKeys?: readonly string[]
   /** Present for the result of a query. */
   readonly types?: SourceTypes
   /** The first rows. */

@@ -1,7 +1,4 @@
-/**
- * Spark and Hive move a partition column from the files to the names of folders, such as `year=2024`. It becomes a column only if an option
- * names it, because it is often just the day of an export, and a model that used it would need it in all new rows.
- */
+/** Spark and Hive move a partition column from the files to the names of folders, such as `year=2024`. The readers put it back. */
 import { dirname, resolve, sep } from 'node:path'
 import { unescape as unescaped } from 'node:querystring'
 import { ConfigError } from '../../base/errors.ts'
@@ -28,11 +25,39 @@ export function onlyInFolders(path: string, names: readonly string[], wanted: re
   return [...folderValues(partFiles(path)?.[0] ?? path).keys()].filter((key) => wanted.includes(key) && !names.includes(key))
 }
 
+const namedColumns = ({ categorical, text, keys, target, numeric, ignore }: TableOptions) =>
+  [categorical, text, keys, target, numeric, ignore].flat()
+
+/** The keys and values above a file that an option names, and that are not among its columns. */
+export function addedColumns(path: string, names: readonly string[] | undefined, options: TableOptions): [string, string | null][] {
+  const named = [...namedColumns(options), ...(options.folderColumns ?? [])]
+  return [...folderValues(path)].filter(([key]) => named.includes(key) && names?.includes(key) === false)
+}
+
+/** The keys that all files have, with different values. */
+function differingKeys(files: readonly string[]): string[] {
+  const all = files.map(folderValues)
+  return [...(all[0]?.keys() ?? [])].filter(
+    (key) => all.every((each) => each.has(key)) && all.some((each) => each.get(key) !== all[0].get(key)),
+  )
+}
+
+/** The keys that become columns by default. @throws {ConfigError} if that would shift the columns that the options name by their position */
+export function varyingKeys(reader: string, files: readonly string[], options: TableOptions): string[] {
+  const named = namedColumns(options)
+  const keys = differingKeys(files).filter((key) => !named.includes(key))
+  if (keys.length === 0 || !hasFolderColumns(reader)) return keys
+  const position = named.find((column) => column === 'first' || /^\d+$/.test(String(column)))
+  if (position === undefined) return keys
+  throw new ConfigError(
+    faultText(`${reader}: the folders add the column ${keys[0]}, so positions are unclear`, 'a name', position, 'name the column'),
+  )
+}
+
 /** Puts the named keys in front of the columns of a file, so that the default target stays the same. */
 export function withFolderColumns(file: ColumnFile, path: string, options: SelectingOptions): ColumnFile {
   const texts = [options.categorical, options.text, options.keys].flat()
-  const named = [texts, options.target, options.numeric, options.ignore, options.folderColumns].flat()
-  const added = [...folderValues(path)].filter(([key]) => named.includes(key) && file.names?.includes(key) === false)
+  const added = addedColumns(path, file.names, options)
   if (added.length === 0) return file
   return {
     ...file,
@@ -64,21 +89,19 @@ function wantedOf(columns: readonly number[], wanted: Wanted): Wanted {
   return Object.create(wanted, { ignored: { get } }) as Wanted
 }
 
-/** Names the keys that differ between the files, and are not columns. */
+/** Says which keys have become columns, and which have not. @throws {ConfigError} if one of `folderColumns` could not be added */
 export function folderNotes(
   reader: string,
   files: readonly string[],
   { featureNames = [], targetName }: Dataset,
-  { ignore = [] }: TableOptions,
+  options: TableOptions,
 ): Assumption[] {
-  const all = files.map(folderValues)
-  const varies = (key: string): boolean => new Set(all.filter((each) => each.has(key)).map((each) => each.get(key))).size > 1
-  const keys = [...new Set(all.flatMap((each) => [...each.keys()]))]
-  return keys
-    .filter((key) => varies(key) && ![targetName, ...featureNames, ...ignore].includes(key))
+  return differingKeys(files)
+    .filter((key) => key !== targetName && !namedColumns(options).includes(key))
     .map((key) => {
-      const fix = hasFolderColumns(reader) ? ` (to use it, add categorical: ['${key}'] or numeric: ['${key}'])` : ''
-      return { kind: 'header', text: shownText(`${key} is only in the names of folders, so it is not a column${fix}`) }
+      if (options.folderColumns?.includes(key) && !featureNames.includes(key)) throw new ConfigError(unreadFolderText(reader, key))
+      const use = featureNames.includes(key) ? `is a column (ignore: ['${key}'] leaves it out)` : 'is not a column'
+      return { kind: 'header', text: shownText(`${key} differs between the folders, and ${use}`) }
     })
 }
 
@@ -89,9 +112,20 @@ export function folderFault(reader: string, file: string, error: unknown): unkno
 }
 
 /** Says that a reader cannot take a column from the names of folders. */
-export function unreadFolderText(reader: string, key: string): string {
+function unreadFolderText(reader: string, key: string): string {
   const what = `${reader}: ${key} is only in the names of folders`
-  return faultText(what, 'Parquet or Arrow files for such a column', reader, 'save the table as Parquet, or without partitions')
+  return faultText(
+    what,
+    'Parquet, Arrow, or CSV with a header',
+    reader,
+    `save the table in such a format, or ignore: ['${key}'] leaves it out`,
+  )
 }
 
-const hasFolderColumns = (reader: string): boolean => reader === 'parquet' || reader === 'arrow'
+/** Other formats get no such columns, so they cannot ignore them either. */
+export function withoutKeys(reader: string, files: readonly string[], ignore: NonNullable<TableOptions['ignore']>): typeof ignore {
+  const keys = hasFolderColumns(reader) ? [] : differingKeys(files)
+  return ignore.filter((column) => !keys.includes(String(column)))
+}
+
+const hasFolderColumns = (reader: string): boolean => ['csv', 'tsv', 'parquet', 'arrow'].includes(reader)

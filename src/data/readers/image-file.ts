@@ -17,6 +17,8 @@ export interface ColourImage {
   readonly data: Uint8Array
   readonly height: number
   readonly width: number
+  /** For an image of 16 bits: its exact levels, as fractions from 0 to 255. */
+  readonly exact?: Float32Array
 }
 
 type Image = ReturnType<Awaited<ReturnType<typeof loadSharp>>>
@@ -26,18 +28,25 @@ const decoding = { ignoreIcc: true, failOn: 'error' } as const
 
 /** The first byte of a PNG file. Its colours are always grey or RGB. */
 const pngMark = 0x89
+/** The position of the bits per channel in a PNG file. */
+const pngDepthAt = 24
 
 /**
- * The stored pixels, with the channels of each pixel next to each other. Transparency and the EXIF orientation are ignored.
+ * The stored pixels, turned upright, with the channels of each pixel next to each other. Transparency is ignored.
  * @param size - Stretches the image to this height and width
+ * @param isLenient - Ignores the EXIF orientation, and the lower half of 16 bits
  */
-export async function storedPixels(file: string, size?: readonly [height: number, width: number]): Promise<ColourImage> {
+export async function storedPixels(file: string, size?: readonly [height: number, width: number], isLenient = false): Promise<ColourImage> {
   const sharp = await loadSharp()
   const bytes = await bytesOf(file)
   try {
-    const image = sharp(bytes, decoding).removeAlpha()
-    const space = bytes[0] === pngMark ? 'srgb' : (await image.metadata()).space
-    return await pixelsOf(size ? image.resize(size[1], size[0], { fit: 'fill' }) : image, space, bytes)
+    const image = sharp(bytes, { ...decoding, autoOrient: !isLenient }).removeAlpha()
+    const isPlainPng = bytes[0] === pngMark && bytes[pngDepthAt] !== 16
+    const { space, depth } = isPlainPng ? { space: 'srgb', depth: 'uchar' } : await image.metadata()
+    if (size) image.resize(size[1], size[0], { fit: 'fill' })
+    return depth === 'ushort' && !isLenient && /^(grey|rgb)16$/.test(space)
+      ? await deepPixelsOf(image)
+      : await pixelsOf(image, space, bytes)
   } catch (error) {
     throw unreadable(file, error)
   }
@@ -191,6 +200,12 @@ async function pixelsOf(image: Image, space: string, file: Uint8Array): Promise<
   return { data: isPrint ? screenColours(data) : data, height: info.height, width: info.width }
 }
 
+async function deepPixelsOf(image: Image): Promise<ColourImage> {
+  const { data, info } = await image.toColourspace('rgb16').raw({ depth: 'ushort' }).toBuffer({ resolveWithObject: true })
+  const exact = Float32Array.from(new Uint16Array(new Uint8Array(data).buffer), (level) => level / 257)
+  return { data: Uint8Array.from(exact), exact, height: info.height, width: info.width }
+}
+
 function unreadable(path: string, error: unknown): Error {
   const got = messageOf(error)
   const mend = /\.(bmp|p[bgp]m)$/i.test(path) ? 'save it as PNG' : 'fetch it again, or remove it'
@@ -253,9 +268,10 @@ function screenColours(inks: Uint8Array): Uint8Array {
 }
 
 /** Converts pixels of red, green and blue to three planes, or to one of grey. */
-export function asPlanes(data: Uint8Array, channels: 1 | 3, into: Uint8Array): Uint8Array {
+export function asPlanes<Planes extends Uint8Array | Float32Array>(data: ArrayLike<number>, channels: 1 | 3, into: Planes): Planes {
+  const greyOf = into instanceof Float32Array ? exactLuma : luma
   let at = 0
-  if (channels === 1) for (let from = 0; from < data.length; from += 3) into[at++] = luma(data[from], data[from + 1], data[from + 2])
+  if (channels === 1) for (let from = 0; from < data.length; from += 3) into[at++] = greyOf(data[from], data[from + 1], data[from + 2])
   else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) into[at++] = data[from]
   return into
 }
@@ -264,3 +280,5 @@ export function asPlanes(data: Uint8Array, channels: 1 | 3, into: Uint8Array): U
 function luma(red: number, green: number, blue: number): number {
   return (19_595 * red + 38_470 * green + 7471 * blue + 32_768) >> 16
 }
+
+const exactLuma = (red: number, green: number, blue: number): number => 0.299 * red + 0.587 * green + 0.114 * blue

@@ -21,8 +21,7 @@ export interface ImagesOptions extends ReadOptions {
   /** Resize all images to this side length or `[height, width]`, in pixels (default: no resizing; all must have the same size). */
   readonly size?: number | readonly [height: number, width: number]
   /**
-   * Resize and crop all images for a pretrained model: pass its `table.image`. Photos are then also turned upright by their EXIF
-   * orientation, and transparent pixels are white.
+   * Resize and crop all images for a pretrained model: pass its `table.image`. Transparent pixels are then white.
    */
   readonly resize?: ImageResize | undefined
   /** 3 for red, green and blue, or 1 for grey (default: 3). */
@@ -31,6 +30,8 @@ export interface ImagesOptions extends ReadOptions {
   readonly unlabelled?: 'drop' | 'keep'
   /** Images to leave out, by their paths within the folder. */
   readonly skipFiles?: readonly string[]
+  /** Whether to ignore the EXIF orientation, and the lower half of 16 bits (default: false). */
+  readonly lenient?: boolean
 }
 
 /** Number of images that are decoded concurrently, each on a thread of the decoder. */
@@ -43,8 +44,8 @@ const size: Kind = {
 }
 
 /**
- * Reads images as uint8 with shape `[rows, channels, height, width]`. Without `resize`, the pixels equal those of Pillow and
- * torchvision: transparency, colour profiles and the EXIF orientation are ignored. The folder of an image is its class. If the class
+ * Reads images as uint8 with shape `[rows, channels, height, width]`, or as float32 if they have 16 bits. Photos are turned upright. Without
+ * `resize`, the pixels equal those of Pillow and torchvision: transparency and colour profiles are ignored. The folder of an image is its class. If the class
  * folders are inside `train` and `test` (or `val`), the latter provides the test rows.
  */
 export const images: Reader<ImagesOptions> = {
@@ -58,6 +59,7 @@ export const images: Reader<ImagesOptions> = {
     channels: { expected: '1 or 3', fits: (value) => value === 1 || value === 3 },
     unlabelled: oneOf('drop', 'keep'),
     skipFiles: textList,
+    lenient: kinds.flag,
   },
   detect: () => false,
   read: readImages,
@@ -126,11 +128,11 @@ async function readClasses(path: string, options: ImagesOptions, context: Readin
 /** Yields the first `rows` images that can be read, in the order of the files. */
 async function* decoded(
   files: readonly string[],
-  { size: asked, resize, rows = files.length }: ImagesOptions,
+  { size: asked, resize, lenient, rows = files.length }: ImagesOptions,
   { signal, broken }: Reading,
 ): AsyncGenerator<ColourImage & { readonly file: string }> {
   const decode = (file: string): Promise<ColourImage> =>
-    resize ? resizedPixels(file, resize) : storedPixels(file, typeof asked === 'number' ? [asked, asked] : asked)
+    resize ? resizedPixels(file, resize) : storedPixels(file, typeof asked === 'number' ? [asked, asked] : asked, lenient)
   let left = rows
   for (const [file, decoding] of workAhead(files, Math.min(atOnce, rows), decode)) {
     throwIfAborted(signal, 'data: reading images')
@@ -142,16 +144,17 @@ async function* decoded(
 }
 
 /** Decodes the images, each as consecutive channel planes. @throws {DataError} if all are broken */
-async function decodeAll(files: readonly string[], options: ImagesOptions, context: Reading): Promise<Tensor<'uint8'>> {
+async function decodeAll(files: readonly string[], options: ImagesOptions, context: Reading): Promise<Tensor<'uint8' | 'float32'>> {
   const { resize, channels = 3, rows = files.length } = options
   const total = Math.min(rows, files.length)
   const all = decoded(files, options, context)
   let next = await all.next()
   if (next.done) throw context.broken.error
   const { height, width } = next.value
-  const values = new Uint8Array(channels * height * width)
-  requireRoomToStore(total, values.length, `${grouped(total)} images of ${channels} × ${height} × ${width}`)
-  const writer = new RowWriter('uint8', total * values.length)
+  const dtype = next.value.exact ? 'float32' : 'uint8'
+  const values = new (dtype === 'uint8' ? Uint8Array : Float32Array)(channels * height * width)
+  requireRoomToStore(total, values.byteLength, `${grouped(total)} images of ${channels} × ${height} × ${width}`)
+  const writer = new RowWriter(dtype, total * values.length)
   for (let done = 1; !next.done; next = await all.next(), done++) {
     const image = next.value
     if (image.height !== height || image.width !== width) {
@@ -164,7 +167,15 @@ async function decodeAll(files: readonly string[], options: ImagesOptions, conte
         mend: `use tutti run with --model media-cnn, or in a script, resize all of them with size: [${height}, ${width}]`,
       })
     }
-    writer.append(resize ? image.data : asPlanes(image.data, channels, values))
+    if (image.exact && dtype === 'uint8')
+      throw faultAt(
+        { area: 'images', path: image.file },
+        'the images have different depths',
+        '8 bits, like the first image',
+        '16 bits',
+        'save them alike, or use tutti run with --model media-cnn',
+      )
+    writer.append(resize ? image.data : asPlanes(image.exact ?? image.data, channels, values))
     context.onProgress?.({ phase: 'read', name: 'images', done, total, unit: 'rows' })
   }
   return writer.finish([channels, height, width])

@@ -7,6 +7,7 @@ import { unlabelled } from '../rows/unlabelled.ts'
 import { numberOf } from './number-text.ts'
 import type { ReadOptions } from './reader.ts'
 import { sorted } from './categories.ts'
+import { alikeFinder, alikeText, withFirstSpelling } from './alike-classes.ts'
 
 const autoClassLimit = 20
 const distinctLimit = 1000
@@ -17,6 +18,8 @@ interface LabelOptions extends Pick<ReadOptions, 'task' | 'classes'> {
   readonly dtype?: 'float32' | 'float64' | undefined
   /** Whether each different text is a class, even if it looks like a number. */
   readonly isLiteral?: boolean
+  /** Whether `yes` and `Yes` are one class (default: false). */
+  readonly mergesAlike?: boolean
 }
 
 /** The result of {@link LabelColumn.add} for a missing target. */
@@ -33,6 +36,8 @@ export class LabelColumn {
   readonly #fixed: ReadonlyMap<string, number> | undefined
   readonly #classNames: readonly string[] | undefined
   readonly #isLiteral: boolean
+  readonly #mergesAlike: boolean
+  #findAlike: ((text: string) => number | undefined) | undefined
   readonly #read: (text: string) => number
   /** The code of each target text, in order of appearance. Undefined once the task is known to be regression. */
   #codes: Map<string, number> | undefined = new Map()
@@ -54,6 +59,7 @@ export class LabelColumn {
     this.#classNames = options.classes
     this.#read = read
     this.#isLiteral = options.isLiteral === true
+    this.#mergesAlike = options.mergesAlike === true
     const task = options.classes ? 'classification' : (options.task ?? 'auto')
     if (options.classes) {
       const names = options.classes.map((name) => name.normalize('NFC'))
@@ -80,7 +86,10 @@ export class LabelColumn {
   add(text: string): string | undefined {
     if (this.#fixed) {
       const code =
-        this.#fixed.get(text) ?? (isPlain(text) ? this.#fixed.get(canonical(text)) : undefined) ?? flagCode(this.#classNames!, text)
+        this.#fixed.get(text) ??
+        (isPlain(text) ? this.#fixed.get(canonical(text)) : undefined) ??
+        flagCode(this.#classNames!, text) ??
+        this.#alikeCode(text)
       if (code === undefined) return `one of the classes ${listed(this.#classNames!)}`
       this.#rowCodes!.push(code)
       return undefined
@@ -104,6 +113,11 @@ export class LabelColumn {
     this.#rowCodes!.push(code)
     if (this.#areNumbers && this.#numbers.length > distinctLimit) this.#becomeValues()
     return undefined
+  }
+
+  #alikeCode(text: string): number | undefined {
+    this.#findAlike ??= alikeFinder(this.#mergesAlike ? this.#classNames! : [])
+    return this.#findAlike(text)
   }
 
   /** The code of a target that `add` has accepted in exactly this spelling. It is valid for `addCodes` as long as `wantsText`. */
@@ -158,23 +172,25 @@ export class LabelColumn {
   }
 
   /**
-   * Returns the target of all rows, with the class names if the task is classification.
+   * Returns the target of all rows, with the class names if the task is classification. `merged` lists the alike ones.
    * @param areGrades - Treat the numbers as regression values, even if they are a few distinct integers
    */
-  finish(areGrades = false): { target: Tensor<TargetDType>; classes?: readonly string[] } {
+  finish(areGrades = false): { target: Tensor<TargetDType>; classes?: readonly string[]; merged?: string | undefined } {
     if (this.#fixed) return { target: this.#rowCodes!.finish([]), classes: this.#classNames! }
     const areFewAndWhole = !areGrades && this.#numbers.every(Number.isInteger) && new Set(this.#numbers).size <= autoClassLimit
     if (this.#codes && this.#areNumbers && !areFewAndWhole) this.#becomeValues()
     if (!this.#codes) return { target: this.#values.finish([]) }
     const found = this.#texts
     const arePlain = found.every(isPlain)
-    const names = this.#isLiteral ? found : arePlain ? found.map(canonical) : withOneSpelling(found)
+    const spelled = this.#isLiteral ? found : arePlain ? found.map(canonical) : withOneSpelling(found)
+    const merged = this.#mergesAlike ? alikeText(spelled) : undefined
+    const names = merged === undefined ? spelled : withFirstSpelling(spelled)
     const areNumbers = !this.#numbers.some(Number.isNaN)
     const classes = [...new Set(names)].sort()
     if (areNumbers) classes.sort((a, b) => this.#read(a) - this.#read(b))
     const rank = new Map(classes.map((name, position) => [name, position]))
     const position = Int32Array.from(names, (name) => rank.get(name)!)
-    return { target: this.#renumbered(position), classes }
+    return { target: this.#renumbered(position), classes, merged }
   }
 }
 

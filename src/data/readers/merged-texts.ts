@@ -24,14 +24,23 @@ export class MergedTexts {
   readonly #names: TableColumns['names']
   readonly #textAt: SourceText
   readonly #open = new Map<number, Examined>()
+  readonly #roles: TableColumns['roles']
+  /** The features that have both empty texts and NULL. */
+  readonly blanks = new Set<number>()
 
   constructor({ names, roles, literals }: TableColumns, textAt: SourceText) {
     this.#names = names
+    this.#roles = roles
     this.#textAt = textAt
     for (const [column, kind] of literals) {
       const isText = kind !== 'key' && (roles[column] === 'categorical' || roles[column] === 'label')
       if (isText) this.#open.set(column, { firsts: new Map(), seen: new Int32Array(cacheSize).fill(-1) })
     }
+  }
+
+  /** Whether a cell was a text in the source, and not NULL. */
+  isText(number: number): boolean {
+    return this.#textAt(number) !== null
   }
 
   /** Call this when the texts are renumbered. */
@@ -62,6 +71,8 @@ export class MergedTexts {
     if (firsts.get(trimmed) !== own) this.compared.push([column, own])
     if (!firsts.has(trimmed)) firsts.set(trimmed, own)
     const first = firsts.get(trimmed)!
+    if (first !== own && (first === null || own === null) && this.#roles[column] === 'categorical') this.blanks.add(column)
+    if (trimmed === '' && this.blanks.has(column)) return
     if (first !== own || firsts.size >= mostTexts) this.#open.delete(column)
     if (first === own) return
     const both = `${nameOfColumn(this.#names, column)} has both ${shown(first)} and ${shown(own)}`

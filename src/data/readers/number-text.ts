@@ -1,3 +1,6 @@
+import { DataError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+
 /** The decimal separator. */
 export type DecimalPoint = '.' | ','
 
@@ -76,4 +79,14 @@ export function findPoint(
   if (points + commas > 0) return { point: commas > points ? ',' : '.', example: undefined }
   if (example === undefined && pointed !== undefined) return { point: '.', example: pointed }
   return { point: isCommaUsual ? ',' : '.', example }
+}
+
+/** Whether a text such as `1.250` is one number with a decimal point, and another with a decimal comma. */
+export const hasTwoReadings = (text: string): boolean => /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)
+
+/** The error for such a text, if other new rows use another decimal separator than the training rows. */
+export function notationFault(text: string, trained: DecimalPoint): DataError {
+  const expected = `a decimal ${trained === ',' ? 'comma' : 'point'}, as in training`
+  const fix = 'write the numbers as in training; for a file, you can also set --decimal'
+  return new DataError(faultText(`predict: ${text} has two readings`, expected, 'rows with the other separator', fix))
 }

@@ -112,7 +112,9 @@ const ofTables: Cases = {
   zones: { value: 'local', result: fileResult('zones.csv', 'at,y\n2024-01-31T08:15+01:00,0\n2024-01-31T08:15-08:00,1\n') },
   firstYear: { value: 1900, result: fileResult('years.csv', 'at,y\n6/15/20,0\n6/16/20,1\n', { dates: 'month' }) },
   findsMonths: { value: false, result: fileResult('months.csv', 'at,y\nJan-20,0\nFeb-20,1\n') },
-  detect: { value: 'full', result: fileResult('codes.csv', 'zip,y\n02134,0\n44106,1\n') },
+  detect: { value: 'basic', result: fileResult('codes.csv', 'zip,y\n02134,0\n44106,1\n') },
+  lenient: { value: true, result: fileResult('answers.csv', 'x,y\n1,yes\n2,Yes\n') },
+  folderColumns: { value: ['year'], result: fileResult('year=1/part.csv', 'x,y\n1,0\n2,1\n') },
 }
 const ofSheets: Cases = {
   ...ofTables,
@@ -120,7 +122,7 @@ const ofSheets: Cases = {
   header: { value: false, with: { categorical: [0, 1, 2] } },
   columns: [
     { value: ['a', 'b', 'c', 'd'], with: { header: true } },
-    { value: ['a'], with: { header: true } },
+    { value: ['a'], with: { header: true }, rejected: 'too few names' },
   ],
 }
 
@@ -128,7 +130,7 @@ it.each([
   ['csv', ','],
   ['tsv', '\t'],
 ])('%s', (id, delimiter) => {
-  const result = fileResult(`marks.${id}`, 'größe\ty\n1.200\t0\n3.400\t1\n')
+  const result = fileResult(`marks.${id}`, 'größe\ty\n1.200\t0\n3.400\t1\n', { lenient: true })
   return expectOptionsMatter({
     result: fileResult(`table.${id}`, text(delimiter)),
     cases: {
@@ -195,6 +197,8 @@ it('numpy', async () => {
       text: { value: [0], rejected: unused },
       keys: { value: [0], rejected: unused },
       guessTypes: ofTables['guessTypes']!,
+      lenient: ofTables['lenient']!,
+      folderColumns: ofTables['folderColumns']!,
       detect: { value: 'full', rejected: unused },
       categories: { value: [['1', '9']], rejected: unused },
       zones: { value: 'local', rejected: unused },
@@ -243,6 +247,7 @@ it('images', async () => {
       channels: { value: 1 },
       unlabelled: { value: 'keep' },
       skipFiles: { value: ['0/a.png'] },
+      lenient: { value: true, same: 'these images have 8 bits and no orientation' },
     },
   })
 })

@@ -115,7 +115,7 @@ describe('parts', () => {
     const text = lines(3003, (row) => (row < 3 ? '0,,no' : `${Math.floor(row / 500)},c${Math.floor(row / 1000)},yes`))
     const whole = await readFile(folder)
     expect(factsOf(whole)).toEqual(factsOf(await readCsv(fileOf('all.csv', `x,city,y\n${text}`))))
-    expect(whole.assumed!.at(-1)!.text).toContain('year is only in the names of folders, so it is not a column')
+    expect(whole.assumed!.at(-1)!.text).toContain('year differs between the folders, and is not a column')
     expect(await estimateRows(folder, { skipRows: 1 })).toBe(3002)
     rmSync(join(folder, 'year=1'), { recursive: true })
     await expectRange(whole, 2400, 3003)
@@ -149,12 +149,11 @@ describe('untidy parts', () => {
 
   it('get a note if the target has yes and no beside 0 and 1', async () => {
     const { assumed } = await readFile(folderOf({ '0.csv': 'x,y\n1,yes\n2,no\n', '1.csv': 'x,y\n1,1\n2,0\n' }))
-    expect(assumed!.at(-1)!.text).toContain("'0' and 'no', '1' and 'yes' are learned as separate classes")
+    expect(assumed!.at(-1)!.text).toContain("'yes' and '1', 'no' and '0' are read as one class")
   })
 
-  it('may have more columns than names', async () => {
-    const table = await readCsv(fileOf('0.csv', 'a,b,y\n1,2,u\n'), { columns: ['p'], header: true })
-    expect([table.featureNames, ...table.features.values]).toEqual([['p', 'x1'], 1, 2])
+  it('need a name for each feature', async () => {
+    await expect(readCsv(fileOf('0.csv', 'a,b,y\n1,2,u\n'), { columns: ['p'], header: true })).rejects.toThrow('too few names')
   })
 
   it.each([2, 1200])('of %i rows may have booleans or 0 and 1 in a feature', async (rows) => {

@@ -11,7 +11,7 @@ import { type ReadContext, splitContext } from '../read-context.ts'
 import { remoteKind, withAddresses } from '../remote/remote-source.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { findReader } from './find-reader.ts'
-import { folderFault, folderNotes } from './folder-columns.ts'
+import { folderFault, folderNotes, varyingKeys, withoutKeys } from './folder-columns.ts'
 import type { IdxOptions } from './idx.ts'
 import { readerById, readers, type ReaderId, type ReaderOptions } from './index.ts'
 import type { LibsvmOptions } from './libsvm.ts'
@@ -24,6 +24,7 @@ import { warningScope } from '../../base/warn.ts'
 import { filesOf } from './splits/file-split.ts'
 import { withTargetColumns } from './target-columns.ts'
 import { withInput } from '../files/as-private-as.ts'
+import { present } from '../../base/present.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = {
@@ -102,27 +103,32 @@ async function readWith<O extends ReadOptions>(
   inner: SelectingOptions = {},
 ): Promise<Dataset> {
   using _warnings = warningScope()
-  const [options, context] = splitContext<O>(reader.id, given, outer)
-  const { target } = options as TableOptions
+  const [asked, context] = splitContext<O>(reader.id, given, outer)
+  const { target } = asked as TableOptions
   if (target !== undefined && !('ignore' in reader.options) && !(target === 'none' && 'target' in reader.options)) {
     const what = `${reader.id}: ${basename(path)} has no columns to choose the target from`
     const why = reader.id === 'images' ? 'the folder of an image is its class' : 'the format defines which values are targets'
     throw new ConfigError(faultText(what, `no target, because ${why}`, `'${target}'`, 'leave out target'))
   }
-  requireOptions(reader.id, options, reader.options)
-  checkOptions(reader.id, options)
+  requireOptions(reader.id, asked, reader.options)
+  checkOptions(reader.id, asked)
   const files = reader.id === 'images' ? undefined : (filesOf(context.split) ?? (await currentParts(path)))
+  const options = context.isForUser && 'detect' in reader.options && reader.id !== 'numpy' ? withDefaults(reader.id, asked, files) : asked
+  const findsBlanks = context.isForUser && !(options as TableOptions).lenient
   const read = async (more?: object) => {
     const parts = new Parts(files ?? [path])
     parts.workers = context.tableWorkers?.forFiles(reader.id, parts, options, context)
-    const all = { ...(files && { name: sourceName(path) }), ...options, ...inner, ...more }
+    const all = { ...(files && { name: sourceName(path) }), ...options, ...inner, ...(findsBlanks && { blanks: [] }), ...more }
     return { parts, dataset: await readParts(reader, path, all, context, files || parts.workers ? parts : undefined) }
   }
-  const { parts, dataset } = await read().catch((error: unknown) => {
-    // Some columns turned out to be text after their first rows had been stored as numbers.
-    if (error instanceof DataError && 'mixed' in error.details) return read({ mixed: error.details['mixed'] })
-    throw error
-  })
+  // Some columns may turn out to be text after their first rows were stored as numbers, or to have empty texts beside NULL.
+  const readAgain = (error: unknown, found: object): ReturnType<typeof read> => {
+    const cause = error instanceof DataError && ['mixed', 'blanks'].find((name) => name in error.details && !Object.hasOwn(found, name))
+    if (!cause) throw error
+    const more = { ...found, [cause]: error.details[cause] }
+    return read(more).catch((next: unknown) => readAgain(next, more))
+  }
+  const { parts, dataset } = await read().catch((error: unknown) => readAgain(error, {}))
   if (
     !files &&
     Object.keys(inner).length === 0 &&
@@ -146,12 +152,20 @@ async function readWith<O extends ReadOptions>(
     ...(dataset.assumed ?? []).filter(({ isTotal }) => !isTotal || options.rows === undefined),
     ...(parts.workers?.notes ?? []),
     ...testRowsNote(files ?? []),
-    ...folderNotes(reader.id, files ?? [], dataset, options),
+    ...folderNotes(reader.id, files ?? [], dataset, { ...options, ...present({ ignore: (asked as TableOptions).ignore }) }),
   ]
   const noted = changeDataset(dataset, { source, assumed: assumed.length > 0 ? assumed : undefined })
   const table = withOrigin(noted, needsOption ? source : { ...source, options: strict })
   await context.tableWorkers?.attach(table)
   return table
+}
+
+/** The defaults for the table of a user, in commands and scripts alike. tutti's own files and a model's rows need no guesses. */
+function withDefaults<O extends TableOptions>(reader: string, options: O, files: readonly string[] = []): O {
+  if (options.lenient) return options
+  const folderColumns = options.folderColumns ?? varyingKeys(reader, files, options)
+  const ignore = options.ignore && withoutKeys(reader, files, options.ignore)
+  return { ...options, ...(ignore && { ignore }), detect: options.detect ?? 'full', ...(folderColumns.length > 0 && { folderColumns }) }
 }
 
 /** @throws {DataError} unless the last row has sums */

@@ -35,7 +35,11 @@ const cases = Object.entries({
 
 describe.each(Object.entries({ arrow, parquet }))('the text of %s', (ending, write) => {
   it.each(cases)('keeps %s', async (_, texts) => {
-    const rows = await readFile(saved(`a.${ending}`, write({ x: texts, y: texts })), { detect: 'full', unlabelled: 'keep' })
+    const rows = await readFile(saved(`a.${ending}`, write({ x: texts, y: texts })), {
+      detect: 'full',
+      unlabelled: 'keep',
+      categorical: ['y'],
+    })
     expect(textsOf(rows)).toEqual(texts)
     expect(Array.from(rows.target!.values, (label) => rows.classes![label] ?? null)).toEqual(texts)
   })
@@ -43,9 +47,9 @@ describe.each(Object.entries({ arrow, parquet }))('the text of %s', (ending, wri
   it.each([1, 1500])('gets a note for values that are read as one, after %i rows', async (rows) => {
     const start = many('a').slice(0, rows)
     const columns = { gaps: [...start, '', null], clean: [...start, ' b', ''], y: [...start, 'a ', 'b'] }
-    const { assumed, missingValues } = await readFile(saved(`d.${ending}`, write(columns)), { target: 'y' })
+    const { assumed, missingValues } = await readFile(saved(`d.${ending}`, write(columns)), { target: 'y' }, { isForUser: true })
     expect(assumed!.map(({ text }) => text).join()).toMatch(/gaps.* has both "" and NULL.* has both "a" and "a "/)
-    expect([assumed!.length, missingValues]).toEqual([2, 3])
+    expect([assumed!.length, missingValues]).toEqual([2, 2])
   })
 
   it('becomes numbers or missing values on request', async () => {

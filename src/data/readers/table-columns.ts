@@ -5,7 +5,6 @@ import type { DeclaredType } from '../dataset.ts'
 import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
-import { warn } from '../../base/warn.ts'
 import { truthOf } from '../spellings.ts'
 import { areMostlyDates, dateColumn, hasTime, timeColumn } from './date-column.ts'
 import { amountOf, boundOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
@@ -125,6 +124,10 @@ export function mayBeIndex(name: string): boolean {
 
 const saveAsDates = "To have them read as dates, save them as 2024-12-31 (pandas: to_json(date_format='iso'))"
 
+/** Whether `NA` is among codes such as `DE`, although missing values are empty. It may then be Namibia or North America. */
+const hasCodeNa = (texts: readonly string[]): boolean =>
+  texts.includes('NA') && texts.includes('') && texts.every((text) => /^([A-Z]{2})?$/.test(text)) && new Set(texts).size > 2
+
 /** A number that needs no note, because it has no leading zeros. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
 
@@ -137,7 +140,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const { area, path, width, names, rows, point, days, types } = sample
   // The last column may be a target, which needs no name.
   if (names && names.length < width - 1)
-    warn(faultText(`${area}: columns has too few names`, width, names.length, 'name every column of the file'))
+    throw new ConfigError(faultText(`${area}: columns has too few names`, width, names.length, 'name every column of the file'))
   const selected = options.select?.(width, names)
   if (selected) {
     const roles = Array.from({ length: width }, (_, column): ColumnRole => (selected.includes(column) ? 'categorical' : 'ignored'))
@@ -285,6 +288,13 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const isText = needs?.[column] === 'text' || (!order && staysText(column, present))
     // The given categories also apply if this file has only those that look like numbers.
     if (categories.shift() || isText) return 'categorical'
+    if (!options.lenient && !options.missingValues && hasCodeNa(texts)) {
+      const mend = `categorical: [${named(names, column)}] reads a code, and missingValues: ['NA'] a missing value`
+      const what = `NA in ${nameOf(column)} may be a code`
+      if (!words.has(column))
+        throw fileFault({ area, path, what, expected: 'one way to write a missing value', got: 'NA and empty fields', mend })
+      literals.set(column, 'key')
+    }
     const isMixed = options.mixed?.includes(column)
     const guess = told || words.has(column) || numeric.has(column) || isClosed ? undefined : long[column]
     if (guess === 'codes') return asCodes(column, `long codes such as ${present[0]}`)
@@ -331,8 +341,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     if (others.length * 2 <= present.length) {
       const numbers = present.filter((text) => !Number.isNaN(numberOf(text, point)))
       const hasCodes = areCodes(numbers, names?.[column])
-      // A stream skips bad rows, and cannot tell them from levels.
-      const hasLevels = area !== 'stream' && !flags.has(column) && areLevels(numbers, others)
+      const hasLevels = !flags.has(column) && areLevels(numbers, others)
       if (new Set(others).size >= manyStrays || hasLevels || (hasCodes && others.length > 0 && !flags.has(column)))
         return asCodes(column, `numbers and codes such as ${excerpt(others[0])}`)
       const padded = present.find((text) => /^0\d+$/.test(text))

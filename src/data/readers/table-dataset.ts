@@ -6,13 +6,13 @@ import { faultAt } from '../files/file-fault.ts'
 import { imputeMean } from '../impute-mean.ts'
 import { ifAny, makeDataset } from '../make-dataset.ts'
 import { fewRows, isRowId } from '../row-id.ts'
-import { alikeClasses } from './alike-classes.ts'
 import type { PlainColumns } from './detected.ts'
 import type { MergedTexts } from './merged-texts.ts'
 import type { Strays } from './strays.ts'
-import { declaredTypes, idNote, missingWords, nameOfColumn, type TableColumns } from './table-columns.ts'
+import { declaredTypes, idNote, missingWords, named, nameOfColumn, type TableColumns } from './table-columns.ts'
 import { type Feature, type FeatureFacts, roundingNotes, unusedOrder } from './table-feature.ts'
 import type { SelectingOptions } from './table-options.ts'
+import { DataError } from '../../base/errors.ts'
 
 /** The facts about the rows of a table, whether one thread has read them or several workers. */
 export interface TableFindings {
@@ -28,6 +28,8 @@ export interface TableFindings {
 /** The rows with their final codes. */
 interface TableRows extends Pick<Dataset, 'features' | 'target' | 'classes'> {
   readonly facts: readonly FeatureFacts[]
+  /** The spellings of classes that have become one. */
+  readonly merged?: string | undefined
   /** Reads one of the first values of a feature. */
   readonly valueAt: (row: number, feature: number) => number
 }
@@ -83,18 +85,36 @@ export function plainColumns({ columns, features, strays: found }: TableFindings
   return { ...rare, names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
 }
 
-function notesOf(found: TableFindings, { facts, classes }: TableRows): Assumption[] {
+function notesOf(found: TableFindings, { facts, classes, merged: alike }: TableRows): Assumption[] {
   const { columns, options, features, strays, merged } = found
   const label = columns.roles.indexOf('label')
   const textColumns = features.flatMap(({ column }, i) => (facts[i].words ? column : []))
+  const keepsApart = `categorical: [${named(columns.names, label)}] keeps them apart`
   return [
     ...unlabelledNotes(found, label, classes),
-    ...alikeClasses(classes).map((text): Assumption => ({ kind: 'numbers', column: label, text })),
+    ...(alike === undefined ? [] : [{ kind: 'numbers', column: label, text: `${alike} are read as one class; ${keepsApart}` } as const]),
     ...strays.notes(columns, textColumns),
+    ...blankNotes(found),
     ...(merged?.notes ?? []),
     ...facts.flatMap((each) => each.notes),
     ...unusedOrder(options, [...facts.map(({ date }) => date), columns.dates.get(label)]),
   ]
+}
+
+/** @throws {DataError} if some columns must be read again to keep their empty texts apart from NULL; `details.blanks` lists them */
+function blankNotes({ columns, options, merged }: TableFindings): Assumption[] {
+  const blanks = [...(merged?.blanks ?? [])]
+  // The result of a query is copied as CSV, whose parser cannot tell them apart.
+  const isPossible = columns.area !== 'csv'
+  if (isPossible && options.blanks?.length === 0 && !options.categories && blanks.length > 0)
+    throw new DataError('data: a column has both empty texts and NULL', { blanks })
+  const areApart = isPossible && (options.blanks ?? options.markers) !== undefined
+  const fate = areApart ? 'only NULL is a missing value' : 'they are read as one value; to keep them apart, replace one in the source'
+  return blanks.map((column) => ({
+    kind: 'encoding',
+    column,
+    text: `${nameOfColumn(columns.names, column)} has both "" and NULL: ${fate}`,
+  }))
 }
 
 function idNotes(found: TableFindings, { facts, features, valueAt }: TableRows, declared: ReadonlyMap<number, unknown>): Assumption[] {

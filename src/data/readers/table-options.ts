@@ -52,16 +52,18 @@ export interface TableOptions extends ReadOptions {
   readonly unlabelled?: 'error' | 'drop' | 'keep'
   /** A suffix to remove from each target. For example, the test file of UCI Adult has `>50K.` instead of `>50K`. */
   readonly stripLabel?: string
+  /** The columns that are taken from folders such as `year=2024`, if the files lack them (default: the keys that differ between the files). */
+  readonly folderColumns?: readonly string[]
   /** The dtype of features and regression targets (default: float32). */
   readonly dtype?: 'float32' | 'float64'
   /**
-   * How much the reader guesses (default: `basic`; the commands use `full`). With `full`, codes such as `02134` are categories, `1/13/99`
+   * How much the reader guesses (default: `full`, or `basic` with `lenient`). With `full`, codes such as `02134` are categories, `1/13/99`
    * is a date, a few texts among numbers are missing values, and a table that has dates with times is float64.
    */
   readonly detect?: 'basic' | 'full'
   /**
    * Whether to read a file without repairs, and to guess where two readings fit, instead of stopping. Totals then stay rows, `12kg` and
-   * `(3.50)` are texts, and `<10` is a missing value (default: false).
+   * `(3.50)` are texts, `<10` is a missing value, `yes` differs from `Yes`, and folders add no columns (default: false).
    */
   readonly lenient?: boolean
 }
@@ -75,8 +77,8 @@ export interface SelectingOptions extends TableOptions {
   readonly select?: (width: number, names: readonly string[] | undefined) => readonly number[]
   /** Applies only to a table with column names. */
   readonly needs?: ColumnNeeds
-  /** Columns that are taken from folders such as `year=2024`, if the files lack them. */
-  readonly folderColumns?: readonly string[]
+  /** Columns in which an earlier reading found both empty texts and NULL. The former become a category. With an empty list, the reader looks for them. */
+  readonly blanks?: readonly number[]
   /** Columns in which an earlier reading found text after the first rows. */
   readonly mixed?: readonly number[]
   /** For a model's rows, whose types are all given: the texts that mark a missing value only in columns of numbers and dates. */
@@ -122,6 +124,7 @@ export const tableOptions: KnownOptions = {
   missing: oneOf('nan', 'mean', 'drop', 'error'),
   unlabelled: oneOf('error', 'drop', 'keep'),
   stripLabel: kinds.text,
+  folderColumns: textList,
   detect: oneOf('basic', 'full'),
   lenient: kinds.flag,
   dtype: oneOf('float32', 'float64'),

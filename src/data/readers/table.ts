@@ -4,13 +4,13 @@ import type { Dataset } from '../dataset.ts'
 import { RowWriter } from '../disk/row-writer.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { excerpt, faultAt } from '../files/file-fault.ts'
-import { findCategory } from '../spellings.ts'
+import { blankText, findCategory } from '../spellings.ts'
 import { Categories } from './categories.ts'
 import { isInfinite } from './source-types.ts'
 import { Strays, unreadableField } from './strays.ts'
 import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
-import { missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
+import { declaredTypes, missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes, sortedRows } from './table-feature.ts'
 import type { MergedTexts } from './merged-texts.ts'
 import { numbersAmong, type SelectingOptions } from './table-options.ts'
@@ -66,7 +66,8 @@ export class Table {
     this.#options = { ...options, dtype }
     this.#textAt = textAt
     this.labelColumn = roles.indexOf('label')
-    const ofLabel = { ...this.#options, isLiteral: literals.has(this.labelColumn) }
+    const isDeclared = declaredTypes({ ...columns, width: roles.length }, options).has(this.labelColumn)
+    const ofLabel = { ...this.#options, isLiteral: literals.has(this.labelColumn), mergesAlike: !options.lenient && !isDeclared }
     this.label = new LabelColumn(ofLabel, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
     this.#targets = new KnownTargets(this.label)
     this.#missing = new Set(options.missingValues ?? missingWords)
@@ -250,6 +251,7 @@ export class Table {
   }
 
   #meaning(feature: Feature, text: string, line: number, textNumber = 0): number {
+    if (text === '' && this.#keepsBlank(feature) && this.merged?.isText(textNumber)) return this.#meaning(feature, blankText, line)
     if (text.length <= this.#longestMissing && feature.missing.has(text)) return Number.NaN
     const { codes, values, column } = feature
     const isNew = codes && !feature.isClosed && codes.size >= sortedRows && textNumber > feature.lastText
@@ -278,6 +280,13 @@ export class Table {
     if (Number.isNaN(value)) return this.#stray(column, text, line)
     if (values.size < manyTexts) values.set(text, value)
     return value
+  }
+
+  /** Whether an empty text of this column differs from NULL. For a model's rows, the model decides that later. */
+  #keepsBlank({ codes, isClosed, column }: Feature): boolean {
+    const { blanks, markers } = this.#options
+    if (!codes || this.#columns.area === 'csv') return false
+    return isClosed ? codes.get(blankText) !== undefined : (blanks?.includes(column) ?? markers !== undefined)
   }
 
   #stray(column: number, text: string, line: number): number {

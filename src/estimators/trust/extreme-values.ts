@@ -1,5 +1,5 @@
 /** Finds values that a wide gap separates from the others of their column, such as −999 or 9999-12-31. A long tail has no such gap. */
-import { listed } from '../../base/text/fault-text.ts'
+import { faultText, listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
@@ -11,6 +11,9 @@ import type { Warning } from './warning.ts'
 import { type Band, bandsOutside, distance, type Place, type Range } from './column-passes.ts'
 import { takeOf } from '../../data/rows/take.ts'
 import { sumOf } from '../../base/sums.ts'
+import { DataError } from '../../base/errors.ts'
+import { remembered } from '../../data/preprocessing/remembered.ts'
+import { shellWord } from '../../base/text/shell-word.ts'
 
 /** A gap is wide if it exceeds this many widths of the range before it. */
 const farWidths = 5
@@ -30,6 +33,17 @@ export function extremeValueWarnings(data: Dataset): Warning[] {
     const more = at === mostWarnings - 1 && others.length > 0 ? ` Other columns have extreme values, too: ${listed(others)}.` : ''
     return { code: 'extreme-values', column, message: at === 0 ? `${text} ${fix}` : text + more }
   })
+}
+
+/** A value such as −999 that is in several rows would be learned as a measurement. @throws {DataError} unless an option has decided it */
+export function requireNoPlaceholders(data: Dataset): void {
+  const found = extremesIn(data).find(({ placeholder }) => placeholder !== undefined)
+  if (!found) return
+  const keeps = found.isTarget ? '--missing-values NA keeps it' : `--numeric ${shellWord(found.column)} keeps it`
+  const fix = `--missing-values=${found.placeholder} reads it as missing, and ${keeps}`
+  throw new DataError(
+    faultText(`data: ${found.column} seems to have a placeholder`, 'values near the others', `${found.placeholder} in several rows`, fix),
+  )
 }
 
 /** A column that may have extreme values, with the usual range of its sample. */
@@ -59,16 +73,33 @@ function suspectFeatures(data: Dataset): Suspect[] {
   })
 }
 
-function extremesIn(data: Dataset): { readonly column: string; readonly text: string }[] {
+interface Extremes {
+  readonly column: string
+  readonly text: string
+  readonly isTarget: boolean
+  readonly placeholder: number | undefined
+}
+
+const extremesIn = remembered(findExtremes)
+
+function findExtremes(data: Dataset): Extremes[] {
   const suspects = [...suspectTarget(data), ...suspectFeatures(data)]
   const ranges = suspects.map(({ place, range }) => ({ place, range }))
   return bandsOutside(data, ranges).flatMap((bands, at) => {
-    const { column, range } = suspects[at]
+    const { column, range, place } = suspects[at]
     const usual = widened(column, range, endsOf(bands))
     const extremes = bands.filter(({ ends }) => distance(usual, ends[0]) > 0)
-    return extremes.length === 0 ? [] : { column: column.label, text: describe(column, usual, extremes) }
+    if (extremes.length === 0) return []
+    const isTarget = place === 'target'
+    const isDecided = isTarget ? data.missingTexts !== undefined : data.declared?.[place] === 'numeric'
+    const placeholder = isDecided ? undefined : extremes.find(isPlaceholder)?.ends[0]
+    return { column: column.label, text: describe(column, usual, extremes), isTarget, placeholder }
   })
 }
+
+/** Positive nines are often a true limit, such as an income of 99,999 or more. */
+const isPlaceholder = ({ ends, rows }: Band): boolean =>
+  rows > 1 && ends.every((value) => value === ends[0]) && /^-9{2,}$/.test(String(ends[0]))
 
 const endsOf = (bands: readonly Band[]): Float64Array => Float64Array.from(bands.flatMap(({ ends }) => ends)).sort()
 

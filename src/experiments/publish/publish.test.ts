@@ -5,6 +5,7 @@ import { figureSvg } from './figure-svg.ts'
 import { latexText, references, tableLatex } from './latex.ts'
 import { entry, type Figure, tableOf } from './section.ts'
 import { tableCsv, tableMarkdown } from './text-formats.ts'
+import { answerSection } from './section-html.ts'
 
 const record = syntheticRecord({ paradigm: 'parallel' })
 const runs = [{ ...summarizeRun(record), commit: 'abc12345' }]
@@ -34,7 +35,7 @@ describe('a table', () => {
   it('keeps the names of users as text in Markdown, LaTeX and HTML', () => {
     expect(tableMarkdown(table, '').split('\n')[2]).toBe('| =cmd\\|\\<b\\>\\_a\\_ \\& 50% \\\\input{x} | 250 ms |')
     expect(tableLatex(table, '')).toContain('=cmd$|$$<$b$>$\\_a\\_ \\& 50\\% \\textbackslash{}input\\{x\\} & 250 ms \\\\')
-    expect(sectionHtml({ ...about, sentences: [hostile], tables: [table], figures: [] }).toString()).not.toContain('<b>')
+    expect(answerSection({ ...about, sentences: [hostile], tables: [table], figures: [] }).body.toString()).not.toContain('<b>')
   })
 
   it('replaces the characters that pdfLaTeX lacks', () => {

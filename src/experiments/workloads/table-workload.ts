@@ -1,7 +1,6 @@
 /** The workload for a new network on the user's dataset. */
 import { ConfigError } from '../../base/errors.ts'
 import { shown } from '../../base/option-checks.ts'
-import { warn } from '../../base/warn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { fewRows } from '../../data/row-id.ts'
 import { split } from '../../data/rows/split.ts'
@@ -61,7 +60,7 @@ export function tableWorkload(rows: Dataset, options: TableOptions): { readonly 
   return { workload: hasFewLabels ? forFixmatch(workload, data) : workload, data }
 }
 
-/** Warns if there is only one class. @throws {ConfigError} if the user's rows have no target, or one that cannot be learned */
+/** @throws {ConfigError} if the user's rows have no target, or one that cannot be learned */
 export function requireTarget(rows: Dataset): void {
   if (rows.target === undefined)
     throw new ConfigError(`run: ${rows.name} has no target — expected a column to predict (choose one with --target)`)
@@ -71,8 +70,8 @@ export function requireTarget(rows: Dataset): void {
       `run: the target of ${rows.name} looks like an ID — expected classes that repeat, got ${rows.classes.length} in ${rows.rows} rows (choose another column with --target${forTexts})`,
     )
   if (rows.classes?.length === 1)
-    warn(
-      `run: all rows of ${rows.name} are of class ${shown(rows.classes[0])}, so the score means nothing (check --target, and add other rows)`,
+    throw new ConfigError(
+      `run: all rows of ${rows.name} are of class ${shown(rows.classes[0])} — expected at least two classes (check --target, and add other rows)`,
     )
 }
 

@@ -62,7 +62,11 @@ const preparation = v.strictObject({
   format: v.literal('tutti-preparation'),
   version: v.literal(1),
   sparseThreshold: finite,
-  columns: list(v.strictObject({ ...column.entries, ignoresCase: v.optional(v.boolean()) }), most.columns),
+  columns: list(
+    v.strictObject({ ...column.entries, ignoresCase: v.optional(v.boolean()), takesAnyCase: v.optional(v.literal(true)) }),
+    most.columns,
+  ),
+  gaps: v.optional(list(v.number(), most.columns)),
   isNamed: v.literal(true),
   dtype: v.picklist(['float32', 'float64']),
   parts: list(

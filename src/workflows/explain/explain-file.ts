@@ -1,5 +1,3 @@
-import type { explainSaved } from './explain-saved.ts'
-import { type ExplainFlags, usualTop } from './explaining.ts'
 import { type RowReading, rowReadingChecks } from '../predict/file-reading.ts'
 import { asScript, requireFreeOutput, scriptChecks, type ScriptOptions } from '../as-script.ts'
 import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
@@ -8,8 +6,22 @@ import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 import { present } from '../../base/present.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
 import type { WorkerOptions } from '../../run/options/spec.ts'
+import { type ExplainFlags, usualTop } from './explain-flags.ts'
+import type { Dependence } from '../../estimators/explain/partial-dependence.ts'
+import type { Explanation, RowExplanation } from '../../estimators/explain/explain.ts'
+import type { Importance } from '../../estimators/explain/permutation-importance.ts'
 
 type ExplainFileOptions = Partial<Pick<ExplainFlags, keyof typeof ownChecks>> & RowReading & WorkerOptions & ScriptOptions
+
+/** The result of an explanation. Rows get `explanations`, and a whole model gets `importances` and `partialDependence`. */
+interface ExplanationFacts extends Pick<Explanation, 'method' | 'unit' | 'backgroundRows'> {
+  readonly model: string
+  readonly rows: number
+  /** Absent if they are written to `output`. */
+  readonly explanations?: readonly (RowExplanation & { readonly row: number })[]
+  readonly importances?: readonly Importance[]
+  readonly partialDependence?: readonly Dependence[]
+}
 
 const ownChecks = {
   output: kinds.text,
@@ -31,11 +43,7 @@ const known = { ...ownChecks, ...rowReadingChecks, ...pickWorkerOptions(spreadOp
  * await explainFile('runs/income', 'new-people.csv', { output: 'why.csv' })
  * ```
  */
-export async function explainFile(
-  model: string,
-  input?: string,
-  options: ExplainFileOptions = {},
-): Promise<Awaited<ReturnType<typeof explainSaved>>['facts']> {
+export async function explainFile(model: string, input?: string, options: ExplainFileOptions = {}): Promise<ExplanationFacts> {
   for (const [name, path] of Object.entries({ model, ...present({ input }) })) requireKind('explainFile', name, kinds.text, path)
   requireOptions('explainFile', options, known)
   const workflow = await import('./explain-saved.ts')

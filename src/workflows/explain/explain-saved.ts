@@ -10,7 +10,7 @@ import { tableEndings, tableFormat } from '../../data/tables/table-format.ts'
 import { openAnswerFile } from '../../data/tables/answer-file.ts'
 import { explainRows } from './explain-rows.ts'
 import { explainModel } from './explain-model.ts'
-import type { ExplainFlags, Explaining } from './explaining.ts'
+import type { Explaining } from './explaining.ts'
 import { findBackground } from './find-background.ts'
 import { type Opened, openAnswerer } from '../predict/open-answerer.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -18,6 +18,7 @@ import { hasOnlyHosts } from '../../fabric/host-choice.ts'
 import { checkHostsOf } from '../../run/launch/check-hosts-of.ts'
 import type { Caller, Reporter } from '../caller.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
+import type { ExplainFlags } from './explain-flags.ts'
 
 const formats = ['.svg', '.html'] as const
 

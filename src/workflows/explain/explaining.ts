@@ -3,26 +3,8 @@ import type { Background } from '../../estimators/explain/rare-rows.ts'
 import type { ExplainOptions } from '../../estimators/explain/explain.ts'
 import type { AnswerFile } from '../../data/tables/answer-file.ts'
 import type { Opened } from '../predict/open-answerer.ts'
-import type { FileReading } from '../predict/file-reading.ts'
-import type { Method } from '../../estimators/explain/split-rows.ts'
 import type { Reporter } from '../caller.ts'
-import type { WorkerOptions } from '../../run/options/spec.ts'
-
-/** The options of `tutti explain`. */
-export interface ExplainFlags extends FileReading, WorkerOptions {
-  readonly output?: string
-  readonly class?: string
-  readonly background?: string
-  readonly method?: Method
-  readonly rows?: number
-  readonly exact?: boolean
-  readonly top: number
-  /** Whether the result lists all rows by default, instead of the first few. */
-  readonly listsAll?: boolean
-}
-
-/** The number of columns that are shown by default. */
-export const usualTop = 8
+import type { ExplainFlags } from './explain-flags.ts'
 
 /** What `tutti explain` needs to read files. */
 export interface Reading {

@@ -14,6 +14,7 @@ import { judge } from './judge.ts'
 import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
 import type { RowPlace, Workflow, WorkflowOptions } from './workflow.ts'
 import { withHostWorkers } from '../../estimators/automl/search-models.ts'
+import { requireNoPlaceholders } from '../../estimators/trust/extreme-values.ts'
 
 /** The stages of a fit for a table that this process can read. */
 export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
@@ -49,6 +50,7 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
 /** Tells the listener how the columns are used, and embeds those of free text. */
 async function settleColumns({ parts, refits, folder, listener, clock }: Workflow, options: WorkflowOptions) {
   const { embed, embedColumns, signal } = options
+  if (!folder?.rowRules.isLenient) requireNoPlaceholders(parts.all)
   const isBasic = folder?.rowRules.hasBasicEncoder === true
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
   const embedded = chosen && { ...chosen, isBasic }

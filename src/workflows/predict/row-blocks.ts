@@ -1,6 +1,5 @@
 import { basename } from 'node:path'
 import { present } from '../../base/present.ts'
-import { warn } from '../../base/warn.ts'
 import { blocks } from '../../data/rows/blocks.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { partFiles } from '../../data/files/part-files.ts'
@@ -14,7 +13,7 @@ import type { ReadContext } from '../../data/read-context.ts'
 import { warnOfUnused } from '../../data/readers/unused-options.ts'
 import type { XlsxOptions } from '../../data/readers/xlsx.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
-import { ShapeError } from '../../base/errors.ts'
+import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 import { layoutFlags } from './file-reading.ts'
@@ -22,6 +21,7 @@ import type { NumberInputs, ValueBlock } from '../../nn/inference/answerer.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 import { arrayShapes } from '../../data/readers/numpy.ts'
 import { byteScaling, inputArrays } from '../../nn/inference/match-arrays.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions, Pick<XlsxOptions, 'sheet' | 'headerRow' | 'dates'> {
@@ -114,11 +114,16 @@ function withUnread(values: ArrayLike<number>, rows: number, { parts = [], width
 /** Without `--target`, the last column is the target only if the table has a column too many. A kept column may be a feature. */
 async function withTarget(path: string, options: RowOptions, width: number): Promise<RowOptions> {
   const all = { target: 'none', ...options }
-  const found = widthOf(await readFile(path, { ...all, rows: 1 }))
+  // Without the kept column, a table may have no features at all.
+  const found = await readFile(path, { ...all, rows: 1 }).then(widthOf, (error: unknown) =>
+    options.ignore?.length ? 0 : Promise.reject(error),
+  )
   if (found < width && options.ignore?.length) return withTarget(path, { ...options, ignore: [] }, width)
   if (found === width && options.target === undefined && options.ignore?.length && (await keepsFeature(path, options, width))) {
-    warn(`${basename(path)}: the kept column counts as a feature, and the last column as the target (if it is an id, add --target none)`)
-    return { ...options, ignore: [] }
+    const fix = '--target none if it is an id, or --target last if it is a feature'
+    throw new ConfigError(
+      faultText(`predict: the kept column of ${basename(path)} may be a feature`, 'a flag that decides it', 'none', fix),
+    )
   }
   return found === width + 1 ? options : all
 }

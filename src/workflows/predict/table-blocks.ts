@@ -29,7 +29,6 @@ import { usedColumns } from '../../data/preprocessing/column-block.ts'
 import type { ReadingNotes } from '../../data/preprocessing/checked-rows.ts'
 import { haveOtherRules, isLocal, plainOrder, withRules } from '../../data/dates/date-order.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
-import { onlyInFolders, unreadFolderText } from '../../data/readers/folder-columns.ts'
 import { present } from '../../base/present.ts'
 import { sourceBytes } from '../../data/files/part-files.ts'
 
@@ -58,6 +57,7 @@ export async function tableReading(
     dtype: inputs.dtype,
     ...(!inputs.acceptsMissing && { missing: 'error' }),
     ...(like ? { missingValues: [...missingTexts(like.columns), ...missingValues] } : {}),
+    ...(isText && like?.isNamed && { folderColumns: like.columns.map(({ name }) => name) }),
     ...(isText && like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
   }
   return { ...options, ...(isText ? await columnOptions(path, like, options, usedBy(inputs), kept, notes) : present({ indexBase })) }
@@ -214,9 +214,6 @@ async function columnOptions(
   const table = { name: basename(path), rows: 0, isNamed, dtype: 'float32', columns: there } as const
   const asked = like.columns.map((column, at) => (used?.has(at) === false ? undefined : column))
   const places = columnPlaces(there, like.columns)
-  const absent = asked.flatMap((column, at) => (isNamed && column && places[at] < 0 ? column.name : []))
-  const [key] = absent.length > 0 ? onlyInFolders(path, names, absent) : []
-  if (key !== undefined) throw new DataError(unreadFolderText('csv', key))
   matchColumns({ ...table, read: () => new Float64Array(0) }, like, used)
   const known = there.map((_, at) => asked[isNamed ? places.indexOf(at) : at])
   const columnsOf = (fits: (column: ColumnInfo | undefined) => boolean): number[] =>

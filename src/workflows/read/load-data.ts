@@ -103,7 +103,8 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   const { target, rows, keys, task, unlabelled = 'drop' } = settings
   const { id, options: known } = await findReader(path)
   const { image, rowRules = usualRowRules, fixesColumns, readBy } = settings
-  const { detect = 'detect' in known && id !== 'numpy' && rowRules.detect === 'full' && !fixesColumns ? 'full' : undefined } = settings
+  const guesses = 'detect' in known && id !== 'numpy'
+  const { detect = guesses ? (fixesColumns ? 'basic' : rowRules.detect) : undefined } = settings
   const options = {
     ...present({ target, rows, keys, inputs: settings.inputs, targets: settings.targets, normalize: settings.normalize }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
@@ -117,7 +118,7 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
   }
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
   const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
-  const workers = readBy && { ...(await workersOf(readBy)), dropsIds: idRule(settings) }
+  const workers: ReadContext = { isForUser: true, ...(readBy && { ...(await workersOf(readBy)), dropsIds: idRule(settings) }) }
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }, workers), check)
   const dataset = await showLoading(output, basename(path), async (onProgress) => {
     const read = await readFile(path, options, { onProgress, ...workers, ...present({ signal: output.signal }) })

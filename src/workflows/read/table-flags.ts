@@ -8,10 +8,13 @@ import { flagOf } from '../flags.ts'
  */
 export function withTableFlags(text: string): string {
   return text
-    .replaceAll(/\b(numeric|categorical|text|ignore): \[((?:'.*?'|\d+)(?:, (?:'.*?'|\d+))*)\]/g, (_, option: string, list: string) => {
-      const names = Array.from(list.matchAll(/'(.*?)'(?=,|$)|\d+/g), ([all, name]) => name ?? all)
-      return `${flagOf(option)} ${shellWord(cellsText(names))}`
-    })
+    .replaceAll(
+      /\b(numeric|categorical|text|ignore|missingValues): \[((?:'.*?'|\d+)(?:, (?:'.*?'|\d+))*)\]/g,
+      (_, option: string, list: string) => {
+        const names = Array.from(list.matchAll(/'(.*?)'(?=,|$)|\d+/g), ([all, name]) => name ?? all)
+        return `${flagOf(option)} ${shellWord(cellsText(names))}`
+      },
+    )
     .replaceAll(/\bdecimal: '([.,])'/g, (_, point: string) => `${flagOf('decimal')} ${point}`)
     .replaceAll("task: 'classification'", '--task classes')
     .replaceAll(/\bthe option (sheet|encoding)\b/g, '--$1')

@@ -43,10 +43,10 @@ async function imageClassesOf(settings: OwnSettings) {
   return collection?.test && settings.split !== undefined ? undefined : collection
 }
 
-/** Whether `--data` names classes of images that differ in size, so that they give no dataset of pixels. */
+/** Whether `--data` names classes of images that give no dataset of bytes. */
 export async function hasPhotos(settings: OwnSettings): Promise<boolean> {
   const collection = await imageClassesOf(settings)
-  return collection !== undefined && (await (await import('../../data/media/inputs/image.ts')).differInSize(collection))
+  return collection !== undefined && (await (await import('../../data/media/inputs/image.ts')).needDecoding(collection))
 }
 
 /** Whether a given network reads the files that `--data` names. A model of texts or tables reads its columns as in its training. */

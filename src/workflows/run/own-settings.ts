@@ -1,6 +1,5 @@
 import type { RecipeOptions } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
-import type { RowRules } from '../../data/row-rules.ts'
 import type { TableSettings } from '../read/reading-settings.ts'
 import { ownWorkloadId } from './model-flag.ts'
 import { shownText } from '../../base/text/fault-text.ts'
@@ -15,8 +14,6 @@ export interface OwnSettings extends TableSettings, Omit<RecipeOptions, 'id' | '
   readonly model?: string
   /** With false, each prompt and its answer are joined without the chat template. */
   readonly template?: boolean
-  /** Those of a resumed run (default: the usual ones). */
-  readonly rowRules?: RowRules
 }
 
 /** Only runs accept the task `text`. Readers never get it, so their types lack it. */

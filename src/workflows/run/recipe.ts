@@ -11,6 +11,7 @@ import type { Warning } from '../../estimators/trust/warning.ts'
 import { findSystem } from '../../systems/index.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { withTestRows } from '../read/load-data.ts'
+import type { RowRules } from '../../data/row-rules.ts'
 
 /** The data of a run, and what learns it. */
 export interface Material {
@@ -38,6 +39,8 @@ export interface RecipeOptions extends FineTuning {
   /** The number of tokens after which texts are cut. */
   readonly maxTokens?: number
   readonly findsNoAnswers?: boolean
+  /** Those of a resumed run (default: the usual ones). */
+  readonly rowRules?: RowRules
   readonly signal?: RunOptions['signal']
 }
 
@@ -96,12 +99,13 @@ const table: Task = {
   accepts: () => true,
   async recipe(material, options) {
     const { tableWorkload } = await import('../../experiments/workloads/table-workload.ts')
-    const { extremeValueWarnings } = await import('../../estimators/trust/extreme-values.ts')
+    const { extremeValueWarnings, requireNoPlaceholders } = await import('../../estimators/trust/extreme-values.ts')
     const { fileNameWarnings } = await import('../../estimators/trust/file-names.ts')
     const { id, seed, train } = options
     const choices = { id, model: material.model, seed, system: askedSystem(options), loss: train?.loss }
     const made = tableWorkload(await rowsOf(material, options), choices)
     const all = material.data as Dataset
+    if (!options.rowRules?.isLenient) requireNoPlaceholders(all)
     return { ...made, warnings: [...fileNameWarnings(all), ...extremeValueWarnings(all)], hasProfile: true }
   },
 }

@@ -68,10 +68,12 @@ export async function trainOnData(
   const material = isCollection(data) ? ofFiles(data, options) : ofRows(data, options)
   const { given, model } = material
   const name = given ? (given.origin?.name ?? given.model.name) : typeof model === 'string' ? model : (model as Model).name || 'model'
+  const rowRules = rowRulesOf(options.resume)
   const recipe = await recipeFor(material, {
     ...options,
     id: run.workload ?? workloadName(name, data.name),
-    findsNoAnswers: !rowRulesOf(options.resume).findsAnswers,
+    rowRules,
+    findsNoAnswers: !rowRules.findsAnswers,
     signal: run.signal,
     note: (text) => note(shownText(text)),
   })

@@ -8,7 +8,7 @@ import { argument, parseCount, parseOneOf, repeatable } from '../../terminal/par
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import { addOptions, workerOptions } from '../../options/run-options.ts'
 import { asErrorOf } from '../../../workflows/flags.ts'
-import { type ExplainFlags, usualTop } from '../../../workflows/explain/explaining.ts'
+import { type ExplainFlags, usualTop } from '../../../workflows/explain/explain-flags.ts'
 
 /** The flags of `tutti explain`. */
 export interface ExplainCommandFlags extends ExplainFlags {

@@ -153,7 +153,8 @@ it('gives a model without column names the right columns of a typed table', asyn
   const rows = file('first.jsonl', '{"y":5,"x":1}\n{"y":7,"x":2}\n')
   expect((await tutti('predict', plain, rows, '--target', 'y')).stdout).toBe('1\n2\n')
   expect((await tutti('predict', plain, rows, '--keep', 'y', '--target', 'none')).stdout).toBe('5,1\n7,2\n')
-  expect((await tutti('predict', plain, rows, '--keep', 'y')).stdout).toBe('5,5\n7,7\n')
+  expect((await tutti('predict', plain, rows, '--keep', 'y')).stderr).toContain('may be a feature')
+  expect((await tutti('predict', plain, rows, '--keep', 'y', '--target', 'last')).stdout).toBe('5,5\n7,7\n')
   expect((await tutti('predict', plain, rows)).stdout).toBe('5\n7\n')
   const scores = async (path: string) =>
     JSON.parse((await tutti('evaluate', plain, path, '--target', 'y', '--json', '--out', `${path}.html`)).stdout).scores

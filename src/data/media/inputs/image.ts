@@ -11,10 +11,14 @@ const sideUnit = 32
 const usualSide = (target: TargetName): number => (target === 'boxes' ? 256 : target === 'mask' ? 192 : 128)
 
 /** Applies `read` to a few images. @throws {DataError} if one cannot be read. With `skipsBroken`, only if none can */
-async function readSome<T>({ examples, skipsBroken }: Collection, read: (content: Uint8Array, path: string) => Promise<T>): Promise<T[]> {
+async function readSome<T>(
+  { examples, skipsBroken }: Collection,
+  read: (content: Uint8Array, path: string) => Promise<T>,
+  count = 15,
+): Promise<T[]> {
   const broken = new BrokenFiles({ isStrict: !skipsBroken })
   const results: T[] = []
-  for (const file of evenSample(examples, 15)) {
+  for (const file of evenSample(examples, count)) {
     const reading = withRow(file, async () => results.push(await read(await contentOf(file), file.path)))
     await broken.skip(file.path, reading)
   }
@@ -25,15 +29,20 @@ async function readSome<T>({ examples, skipsBroken }: Collection, read: (content
 /** Microscopes and scanners often store 12 bits in files of 16, which would look almost black. */
 async function withUsedBits(input: ImageInput, collection: Collection): Promise<ImageInput> {
   if (input.resize) return input
-  const levels = (await readSome(collection, highestDeepLevel)).filter((level) => level !== undefined)
-  const usedBits = [8, 10, 12, 14].find((bits) => Math.max(...levels) < 2 ** bits)
-  return levels.length > 0 && usedBits ? { ...input, usedBits } : input
+  const bitsIn = async (count?: number): Promise<number | undefined> => {
+    const levels = (await readSome(collection, highestDeepLevel, count)).filter((level) => level !== undefined)
+    return levels.length === 0 ? undefined : [8, 10, 12, 14].find((bits) => levels.every((level) => level < 2 ** bits))
+  }
+  // A brighter image would become white, so all files are read if a few suggest fewer bits.
+  const usedBits = (await bitsIn()) && (await bitsIn(collection.examples.length))
+  return usedBits ? { ...input, usedBits } : input
 }
 
-/** Whether a few images show that the stored pixels have different sizes. */
-export async function differInSize(collection: Collection): Promise<boolean> {
-  const stored = ({ width, height, orientation }: Extent): string => String(orientation > 4 ? [height, width] : [width, height])
-  return new Set((await readSome(collection, extentOf)).map(stored)).size > 1
+/** Whether a few images show that they give no dataset of bytes, because they have 16 bits or differ in size. */
+export async function needDecoding(collection: Collection): Promise<boolean> {
+  if ((await readSome(collection, highestDeepLevel)).some((level) => level !== undefined)) return true
+  const sizeOf = ({ width, height }: Extent): string => `${width} ${height}`
+  return new Set((await readSome(collection, extentOf)).map(sizeOf)).size > 1
 }
 
 export const image: InputKind<ImageInput> = {
@@ -58,7 +67,7 @@ export const image: InputKind<ImageInput> = {
     const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, size, usedBits))
     // Finding the highest level decodes the file again, so only images with a white pixel are checked.
     if (usedBits && data.includes(255) && ((await highestDeepLevel(content, path)) ?? 0) >= 2 ** usedBits)
-      warnOnce(input, `some images have levels above ${2 ** usedBits - 1}, which count as white (a sample of the training images had none)`)
+      warnOnce(input, `some images have levels above ${2 ** usedBits - 1}, which count as white (the training images had none)`)
     return { parts: [resize ? data : asPlanes(data, channels, new Uint8Array(channels * size[0] * size[1]))], extent }
   },
 }

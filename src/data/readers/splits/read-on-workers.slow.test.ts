@@ -12,7 +12,7 @@ import { lazyOf, lazyTensor } from '../../disk/lazy-tensor.ts'
 import { columnKinds } from '../../preprocessing/column-kinds.ts'
 import { tableOf } from '../../preprocessing/table.ts'
 import type { CsvOptions } from '../csv-options.ts'
-import { readFile as readAlone } from '../read-file.ts'
+import { readFile as readHere } from '../read-file.ts'
 import { readFile } from './worker-options.ts'
 import { sourceBytes } from '../../files/part-files.ts'
 import { automaticPreparation } from '../../preprocessing/automatic.ts'
@@ -32,6 +32,8 @@ afterEach(() => vi.unstubAllEnvs())
 
 type Cell = string | number | null
 type Columns = Readonly<Record<string, (row: number) => Cell>>
+
+const readAlone: typeof readHere = (path, options) => readHere(path, options, { isForUser: true })
 
 const numRows = 3000
 const draw = (row: number, count: number): number => word(count, 0, row, 0) % count
@@ -116,7 +118,7 @@ async function bothWays(path: string, options: CsvOptions) {
   return { alone, isKept, inSplits: described(table) }
 }
 
-const usual: CsvOptions = { target: 'y', detect: 'full', unlabelled: 'drop' }
+const usual: CsvOptions = { target: 'y', detect: 'full', unlabelled: 'drop', folderColumns: [] }
 
 it.each(['excel.csv', 'jsonl', 'parquet'])('merges every kind of column in %s', slowSample(0), async (format) => {
   const { alone, inSplits, isKept } = await bothWays(write(format, { ...features, y: targets['lateClass'] }), usual)
@@ -250,10 +252,12 @@ it('skips whole splits, and stops inside one', async () => {
   expect(inSplits).toMatchObject({ rows: 1000 })
 })
 
-it('takes a column from the names of folders', async () => {
-  const { alone, inSplits, isKept } = await bothWays(write('parquet', { y: targets['rising'] }, [1100, 2000]), { categorical: ['year'] })
+it.each(['parquet', 'csv'])('takes a column from the names of folders of %s', async (format) => {
+  const { alone, inSplits, isKept } = await bothWays(write(format, { text: features['text'], y: targets['rising'] }, [1100, 2000]), {
+    categorical: ['year'],
+  })
   expect(inSplits).toEqual(alone)
-  expect([isKept, inSplits]).toMatchObject([true, { categories: [['0', '1', '2'], null] }])
+  expect([isKept, inSplits]).toMatchObject([true, { categories: [['0', '1', '2'], null, expect.any(Array)] }])
 })
 
 it.each([

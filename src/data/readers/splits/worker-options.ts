@@ -60,7 +60,7 @@ export async function readFile<R extends ReaderId = ReaderId>(
   outer: ReadContext = {},
 ): Promise<Dataset> {
   const [own, spread] = separate('readFile', options)
-  return await files.readFile<R>(path, own, { ...outer, tableWorkers: tableWorkers(spread) })
+  return await files.readFile<R>(path, own, { ...outer, isForUser: true, tableWorkers: tableWorkers(spread) })
 }
 
 /** Reads delimited text, with or without a header; see {@link CsvOptions}. */
@@ -70,7 +70,7 @@ export async function readCsv(
   context: ReadContext = {},
 ): Promise<Dataset> {
   const [own, spread] = separate('csv', options)
-  return await files.readCsv(path, own, { ...context, tableWorkers: tableWorkers(spread) })
+  return await files.readCsv(path, own, { ...context, isForUser: true, tableWorkers: tableWorkers(spread) })
 }
 
 function separate<Options>(where: string, options: Options): [Options, WorkerOptions] {

@@ -9,6 +9,7 @@ import type { ItemTask } from '../../../data/splits/task.ts'
 import { cellAt, type Cells, rowCount } from '../../../data/tables/cells.ts'
 import type { SplitItem } from './answer-task.ts'
 import { type SideBlock, sideBlocks } from './side-columns.ts'
+import { alikeFinder } from '../../../data/readers/alike-classes.ts'
 
 export interface TruthColumn {
   readonly name: string
@@ -56,7 +57,8 @@ export class TruthReader {
     this.#rules = rules
     this.newClasses = [...rules.newClasses]
     this.#codes = new Map(rules.newClasses.map((text, at) => [text, rules.known.length + at]))
-    this.#findInAnyCase = anyCaseFinder(rules.ignoresCase ? rules.known : [])
+    const findAlike = alikeFinder(rules.known)
+    this.#findInAnyCase = rules.ignoresCase ? anyCaseFinder(rules.known) : (text) => findAlike(text) ?? -1
   }
 
   /** @param first - The number of the first row @throws {DataError} for an invalid value or weight */
