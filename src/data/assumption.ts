@@ -20,8 +20,8 @@ export interface Assumption {
   readonly text: string
   /** Present if another reading fits as well. It is the error that then stops the reader. @internal */
   readonly doubt?: string
-  /** Set for a last row that is called a total. @internal */
-  readonly isTotal?: true
+  /** The number of last rows that are called a total, a mean or the like. @internal */
+  readonly totals?: number
   /** For a column of dates: one of its texts, whose format forecasts copy. @internal */
   readonly example?: string
 }

@@ -31,7 +31,7 @@ describe('a network with several labels', slow, () => {
   it.each<[string, Row, Row | undefined, RegExp]>([
     ['another letter case', { ...ageless, Age: age }, good, /^$/],
     ['an unused list', { ...good, tags: ['a'] }, good, /^$/],
-    ['an absent key', ageless, { ...good, age: null }, /1 of 2 rows lacks age/],
+    ['an absent key', ageless, undefined, /column age is absent/],
     ['a new category and a huge number', { ...good, region: 'moon', age: 6700 }, undefined, /'moon'.*age is far outside/],
     ['a misspelled key', { ...ageless, aeg: age }, undefined, /rename aeg to age/],
   ])('treats %s alike', async (_, row, clean, said) => {

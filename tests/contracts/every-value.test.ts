@@ -223,7 +223,7 @@ it('yes and Yes are one class, unless the user declares the column', async () =>
 
 it('a placeholder needs a decision', async () => {
   const file = write('weather.csv', 'x,y', 200, (at) => `${at % 20 === 3 ? -999 : (at % 37) / 2},${at % 37}.5`)
-  expect(await fitted(file)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/--missing-values=-999 .* --numeric x/) })
+  expect(await fitted(file)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/--missing-values=-999,NA .* --numeric x/) })
   await expect(autofit(await data.readFile(file), { estimator: 'ridge' })).rejects.toThrow('placeholder')
   for (const flags of [['--missing-values=-999'], ['--numeric', 'x']]) expect((await fitted(file, ...flags)).exitCode).toBe(0)
 })
@@ -356,4 +356,38 @@ it('the embedding of a long text depends on its end, unless the user asks for a 
   }
   expect([await areEqual({}), await areEqual({ maxTokens: 16 })]).toEqual([false, true])
   await expect((await loadPretrained(folder)).predict(['it is good '.repeat(20_000)])).rejects.toThrow('too long')
+})
+
+it.each([
+  ['999.9', (at: number) => (at % 20 === 3 ? -999.9 : at % 37), '-999.9'],
+  ['9999', (at: number) => (at % 20 === 3 ? 9999 : at % 37), '9999'],
+  ['many', (at: number) => (at % 5 < 2 ? -999 : at % 37), '-999'],
+])('the placeholder %s needs a decision, too', async (name, valueAt, value) => {
+  const file = write(`marked-${name}.csv`, 'x,y', 200, (at) => `${valueAt(at)},${at % 37}.5`)
+  expect((await fitted(file)).stderr).toContain(`--missing-values=${value},NA`)
+  expect((await fitted(file, `--missing-values=${value},NA`)).exitCode).toBe(0)
+})
+
+it('a total needs a decision above a mean, and in a part', async () => {
+  const rowOf = (at: number) => `shop ${at % 5},${at},${2 * at}.5`
+  await expect(data.readFile(write('two.csv', 'shop,x,y', 40, rowOf, 'Total,780,1580\nAverage,19.5,39.5\n'))).rejects.toThrow(
+    'rows: 40 leaves',
+  )
+  mkdirSync('totals')
+  for (const name of ['a', 'b']) write(`totals/${name}.csv`, 'shop,x,y', 40, rowOf, 'Total,780,1580\n')
+  await expect(data.readFile('totals')).rejects.toThrow('ends with a total')
+})
+
+it('grouped thousands need a decision between tabs', async () => {
+  const file = write('german.tsv', 'x\ty', 60, (at) => `${(700 + 13 * at).toLocaleString('de')}\t${at}`)
+  await expect(data.readFile(file)).rejects.toThrow('decimal separator is unclear')
+})
+
+it.each([
+  ['NA', (at: number) => ['DE', 'NA', '', 'FR'][at % 4]],
+  ['units', (at: number) => `${at + 1}${at % 2 ? 'kg' : 'lb'}`],
+])('a model needs no second decision about %s', async (name, textAt) => {
+  const file = write(`decided-${name}.csv`, 'x,y', 60, (at) => `${textAt(at)},${at % 4}.5`)
+  await fitted(file, '--categorical', 'x')
+  expect((await tutti('evaluate', `of-${file}`, file)).exitCode).toBe(0)
 })

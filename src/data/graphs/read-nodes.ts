@@ -117,7 +117,10 @@ function layoutOf(block: readonly NodeLine[], reading: NodeReading): Layout {
   const others = free.filter((at) => !places.includes(at))
   const assumed: Assumption[] = []
   if (header && !byName && reading.header === undefined)
-    assumed.push({ kind: 'header', text: `the first line is taken for a header: ${listed(titles(places))}` })
+    assumed.push({
+      kind: 'header',
+      text: `the first line is taken for a header: ${listed(titles(places))} (if these are nodes, put a line of column names above it)`,
+    })
   if (others.length > 0)
     assumed.push({ kind: 'rows', text: `the nodes are in ${titles(places).join(' and ')}; not used: ${listed(titles(others))}` })
   return { places, header, columns: names && titles(places), assumed }

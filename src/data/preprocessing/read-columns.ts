@@ -9,7 +9,6 @@ import { type ColumnBlock, type TrainedColumns, usedColumns } from './column-blo
 import { remembered } from './remembered.ts'
 import { RowNotes } from './row-notes.ts'
 import { categoryCoder, type ColumnInfo, meaningOf, missingTexts, numbersIn, type Table, textFault } from './table.ts'
-import { isAmount } from '../readers/number-text.ts'
 import { blankText } from '../spellings.ts'
 
 export interface ColumnReading {
@@ -146,7 +145,7 @@ function numberParser(column: ColumnInfo, notes: ReadingNotes): Parser {
     }
     const text = String(cell)
     if (missing.includes(text) || missing.includes(text.trim())) return Number.NaN
-    const value = meaningOf(text.trim(), isAmount(text) ? { ...column, isAmount: true } : column)
+    const value = meaningOf(text.trim(), column)
     if (Number.isNaN(value)) throw textFault(name, column, text, row)
     return !column.date && markers.includes(value) ? Number.NaN : value
   })

@@ -10,6 +10,7 @@ import { findPoint, hasTwoReadings, notationFault, numberOf } from './number-tex
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
 import type { SelectingOptions } from './table-options.ts'
+import { upTo } from '../../base/up-to.ts'
 
 /** In order of preference, in case several delimiters fit equally well. */
 const delimiters = ['\t', ';', '|', ',', ' '] as const
@@ -110,7 +111,11 @@ function settlePoint(
   { decimal, usualDecimal, numberColumns, select }: CsvOptions & SelectingOptions,
 ): { readonly point: '.' | ','; readonly notes: readonly Assumption[] } {
   if (decimal) return { point: decimal, notes: [] }
-  const { point, example } = pointIn(rows, (usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',', numberColumns)
+  const { point, example } = pointIn(
+    rows,
+    (usualDecimal ?? (delimiter === ';' || (!numberColumns && seemGrouped(rows, delimiter)) ? ',' : '.')) === ',',
+    numberColumns,
+  )
   const trained = usualDecimal ?? '.'
   const contradicts = numberColumns && point !== trained && !(usualDecimal && example)
   const unclear = contradicts
@@ -134,6 +139,13 @@ function settlePoint(
 }
 
 /** Detects the decimal separator. If the first rows are ambiguous, it looks at all given rows. */
+/** Whether a column has both `876` and `1.353`. Between commas, only a point can be the decimal separator. */
+function seemGrouped(rows: readonly TextRecord[], delimiter: string): boolean {
+  const has = (column: number, form: RegExp): boolean => rows.some(({ fields }) => form.test(fields[column] ?? ''))
+  const width = delimiter === ',' ? 0 : (rows[0]?.fields.length ?? 0)
+  return upTo(width).some((column) => has(column, /^[1-9]\d\d$/) && has(column, /^[1-9]\.\d{3}$/))
+}
+
 function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean, columns?: readonly number[]): ReturnType<typeof findPoint> {
   const fieldsOf = (some: readonly TextRecord[]): string[] => some.flatMap(({ fields }) => columns?.map((at) => fields[at] ?? '') ?? fields)
   const found = findPoint(fieldsOf(rows.slice(0, comparedRows)), isCommaUsual)

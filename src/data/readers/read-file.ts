@@ -129,14 +129,13 @@ async function readWith<O extends ReadOptions>(
     return read(more).catch((next: unknown) => readAgain(next, more))
   }
   const { parts, dataset } = await read().catch((error: unknown) => readAgain(error, {}))
-  if (
-    !files &&
-    Object.keys(inner).length === 0 &&
-    options.rows === undefined &&
-    !(options as TableOptions).lenient &&
-    dataset.assumed?.some(({ isTotal }) => isTotal)
-  )
-    return await withoutTotal(dataset, (rows) => readWith(reader, path, { ...options, rows }, context, inner))
+  const totals = dataset.assumed?.find((each) => each.totals)?.totals
+  if (totals && Object.keys(inner).length === 0 && options.rows === undefined && !(options as TableOptions).lenient) {
+    if (!files) return await withoutTotal(dataset, totals, (rows) => readWith(reader, path, { ...options, rows }, context, inner))
+    const fix = `remove it, or rows: ${dataset.rows} reads it`
+    if (context.isForUser)
+      throw new DataError(faultText(`data: a part of ${dataset.name} ends with a total`, 'only rows of data', 'that row', fix))
+  }
   checkUnusedOptions(reader.id, options, dataset)
   // The reader chose these options after it saw all rows, so they also apply to any range of rows.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
@@ -149,7 +148,7 @@ async function readWith<O extends ReadOptions>(
   const needsOption = unlabelled === 'keep' || dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
   const assumed = [
     // The option `rows` says where the rows end.
-    ...(dataset.assumed ?? []).filter(({ isTotal }) => !isTotal || options.rows === undefined),
+    ...(dataset.assumed ?? []).filter((each) => !each.totals || options.rows === undefined),
     ...(parts.workers?.notes ?? []),
     ...testRowsNote(files ?? []),
     ...folderNotes(reader.id, files ?? [], dataset, { ...options, ...present({ ignore: (asked as TableOptions).ignore }) }),
@@ -169,10 +168,10 @@ function withDefaults<O extends TableOptions>(reader: string, options: O, files:
 }
 
 /** @throws {DataError} unless the last row has sums */
-async function withoutTotal(all: Dataset, readFirst: (rows: number) => Promise<Dataset>): Promise<Dataset> {
+async function withoutTotal(all: Dataset, totals: number, readFirst: (rows: number) => Promise<Dataset>): Promise<Dataset> {
   const { name, rows } = all
-  if (!(await import('./last-total.ts')).endsWithSums(all)) {
-    const fix = `rows: ${rows - 1} leaves it out, and rows: ${rows} reads it`
+  if (totals > 1 || !(await import('./last-total.ts')).endsWithSums(all)) {
+    const fix = `rows: ${rows - totals} leaves it out, and rows: ${rows} reads it`
     throw new DataError(faultText(`data: the last row of ${name} is called a total`, 'the sums of the other rows', 'other numbers', fix))
   }
   const dataset = await readFirst(rows - 1)

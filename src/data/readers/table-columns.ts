@@ -126,7 +126,7 @@ const saveAsDates = "To have them read as dates, save them as 2024-12-31 (pandas
 
 /** Whether `NA` is among codes such as `DE`, although missing values are empty. It may then be Namibia or North America. */
 const hasCodeNa = (texts: readonly string[]): boolean =>
-  texts.includes('NA') && texts.includes('') && texts.every((text) => /^([A-Z]{2})?$/.test(text)) && new Set(texts).size > 2
+  texts.includes('NA') && texts.includes('') && texts.every((text) => /^([A-Z]{2,5})?$/.test(text)) && new Set(texts).size > 2
 
 /** A number that needs no note, because it has no leading zeros. */
 const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
@@ -288,7 +288,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     const isText = needs?.[column] === 'text' || (!order && staysText(column, present))
     // The given categories also apply if this file has only those that look like numbers.
     if (categories.shift() || isText) return 'categorical'
-    if (!options.lenient && !options.missingValues && hasCodeNa(texts)) {
+    if (!options.lenient && !options.missingValues && !isClosed && hasCodeNa(texts)) {
       const mend = `categorical: [${named(names, column)}] reads a code, and missingValues: ['NA'] a missing value`
       const what = `NA in ${nameOf(column)} may be a code`
       if (!words.has(column))

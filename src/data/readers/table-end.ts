@@ -60,6 +60,7 @@ export async function* withoutNotes(
   const first = held.toString().split('\n').flatMap(cellsOf).find(Boolean)
   if (first) report({ kind: 'rows', text: `the table ends above ${excerpt(first)}; the last lines were skipped as notes` })
   const total = lines.findIndex((line) => /^"?((grand )?totals?|sum|summe|gesamt(ergebnis)?):?"?[,;\t]/i.test(line))
-  if (total > 1 && total === lines.length - 1)
-    report({ kind: 'rows', isTotal: true, text: 'the last row looks like a total, but is read like the others (if it is one, remove it)' })
+  const below = lines.slice(total + 1)
+  if (total > 1 && below.every((line) => /^"?(average|avg|mean|median|min|max|count|mittelwert|durchschnitt):?"?[,;\t]/i.test(line)))
+    report({ kind: 'rows', totals: 1 + below.length, text: 'the table ends with a row that is called a total' })
 }

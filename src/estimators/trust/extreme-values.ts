@@ -12,7 +12,6 @@ import { type Band, bandsOutside, distance, type Place, type Range } from './col
 import { takeOf } from '../../data/rows/take.ts'
 import { sumOf } from '../../base/sums.ts'
 import { DataError } from '../../base/errors.ts'
-import { remembered } from '../../data/preprocessing/remembered.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
 
 /** A gap is wide if it exceeds this many widths of the range before it. */
@@ -37,13 +36,35 @@ export function extremeValueWarnings(data: Dataset): Warning[] {
 
 /** A value such as −999 that is in several rows would be learned as a measurement. @throws {DataError} unless an option has decided it */
 export function requireNoPlaceholders(data: Dataset): void {
-  const found = extremesIn(data).find(({ placeholder }) => placeholder !== undefined)
-  if (!found) return
-  const keeps = found.isTarget ? '--missing-values NA keeps it' : `--numeric ${shellWord(found.column)} keeps it`
-  const fix = `--missing-values=${found.placeholder} reads it as missing, and ${keeps}`
-  throw new DataError(
-    faultText(`data: ${found.column} seems to have a placeholder`, 'values near the others', `${found.placeholder} in several rows`, fix),
-  )
+  const targets = data.missingTexts ? [] : suspectTarget(data).map(({ column }) => column)
+  const features = sampleColumns(data).columns.filter(({ words, date, at }) => !words && !date && data.declared?.[at] !== 'numeric')
+  for (const column of [...targets, ...features]) {
+    const value = placeholderIn(column.values)
+    if (value === undefined) continue
+    const keeps = targets.includes(column) ? '--missing-values NA keeps it' : `--numeric ${shellWord(column.label)} keeps it`
+    const fix = `--missing-values=${value},NA reads it as missing, and ${keeps}`
+    throw new DataError(
+      faultText(`data: ${column.label} seems to have a placeholder`, 'values near the others', `${value} in several rows`, fix),
+    )
+  }
+}
+
+/** A repeated number of nines that a wide gap separates from many other values. Without the gap, it may be a true limit, such as of an income. */
+function placeholderIn(values: Float64Array): number | undefined {
+  let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
+  for (const value of values) {
+    if (value < least) least = value
+    if (value > most) most = value
+  }
+  for (const end of [least, most]) {
+    const written = Number(end.toPrecision(7))
+    if (!/^(-99|-?9{3,})(\.9+)?$/.test(String(written))) continue
+    const others = values.filter((value) => value !== end && !Number.isNaN(value)).sort()
+    if (values.indexOf(end) === values.lastIndexOf(end) || new Set(others).size < fewestValues) continue
+    const range: Range = [others[0], others.at(-1)!]
+    if (distance(range, end) > farWidths * (range[1] - range[0])) return written
+  }
+  return undefined
 }
 
 /** A column that may have extreme values, with the usual range of its sample. */
@@ -73,33 +94,16 @@ function suspectFeatures(data: Dataset): Suspect[] {
   })
 }
 
-interface Extremes {
-  readonly column: string
-  readonly text: string
-  readonly isTarget: boolean
-  readonly placeholder: number | undefined
-}
-
-const extremesIn = remembered(findExtremes)
-
-function findExtremes(data: Dataset): Extremes[] {
+function extremesIn(data: Dataset): { readonly column: string; readonly text: string }[] {
   const suspects = [...suspectTarget(data), ...suspectFeatures(data)]
   const ranges = suspects.map(({ place, range }) => ({ place, range }))
   return bandsOutside(data, ranges).flatMap((bands, at) => {
-    const { column, range, place } = suspects[at]
+    const { column, range } = suspects[at]
     const usual = widened(column, range, endsOf(bands))
     const extremes = bands.filter(({ ends }) => distance(usual, ends[0]) > 0)
-    if (extremes.length === 0) return []
-    const isTarget = place === 'target'
-    const isDecided = isTarget ? data.missingTexts !== undefined : data.declared?.[place] === 'numeric'
-    const placeholder = isDecided ? undefined : extremes.find(isPlaceholder)?.ends[0]
-    return { column: column.label, text: describe(column, usual, extremes), isTarget, placeholder }
+    return extremes.length === 0 ? [] : { column: column.label, text: describe(column, usual, extremes) }
   })
 }
-
-/** Positive nines are often a true limit, such as an income of 99,999 or more. */
-const isPlaceholder = ({ ends, rows }: Band): boolean =>
-  rows > 1 && ends.every((value) => value === ends[0]) && /^-9{2,}$/.test(String(ends[0]))
 
 const endsOf = (bands: readonly Band[]): Float64Array => Float64Array.from(bands.flatMap(({ ends }) => ends)).sort()
 

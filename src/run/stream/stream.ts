@@ -232,7 +232,10 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
     say(spec, `the predictions from row ${firstWaitingRow} on were not delivered before the stop (${advice})`)
   }
   const { stoppedBy } = reader.batch
-  if (stoppedBy !== undefined) throw new DataError(shownText(`stream: ${name}, ${stoppedBy}; --bad-rows skip leaves such rows out`))
+  if (stoppedBy !== undefined)
+    throw new DataError(
+      shownText(`stream: ${name}, ${stoppedBy}; --bad-rows skip leaves such rows out, and --categorical reads a column as texts`),
+    )
   const state = results[0]?.state ?? {}
   const [score, windowScore, kappa] = ['score', 'windowScore', 'kappa'].map((each) => state[`stream:${each}`]?.values[0] ?? Number.NaN)
   const endedBy = isClosed ? 'output' : driver.interruption.signal.aborted ? 'signal' : reader.batch.isComplete ? 'rows' : 'source'

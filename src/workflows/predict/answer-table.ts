@@ -8,6 +8,7 @@ import { type Column, distinctColumns } from '../../data/tables/columns.ts'
 import { type Answers, predictionsOf, probabilitiesOfAll, shortest, toDigits } from '../../nn/inference/prediction.ts'
 import type { Opened } from './open-answerer.ts'
 import type { Finding } from '../../data/media/targets/target-kind.ts'
+import { alikeFinder } from '../../data/readers/alike-classes.ts'
 
 export interface AnswerShape {
   /** The number of most likely classes per row (default: 1). */
@@ -117,7 +118,8 @@ export function bestClasses(probabilities: ArrayLike<number>, rows: number, top:
 function classNumber(name: string, classes: Classes): number {
   const names = Array.from(classes, String)
   const at = names.indexOf(findCategory(name, (each) => names.includes(each)) ?? name)
-  if (at >= 0) return at
+  const found = at >= 0 ? at : alikeFinder(names)(name)
+  if (found !== undefined) return found
   throw new ConfigError(faultText('--probability-of: unknown class', `one of ${listed(names)}`, `'${name}'`, 'check the spelling'))
 }
 

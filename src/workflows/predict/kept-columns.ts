@@ -88,7 +88,8 @@ function keptOfRecords({ path, keep }: KeptPlan, context: ReadContext, windowRow
 
 async function* keptFields({ path, keep, options: given }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {
   const { header, delimiter, headerRow, encoding } = given
-  const options = { target: 'none', categorical: keep, ...present({ header, delimiter, headerRow, encoding }) }
+  // The types of the other columns do not matter here, so no doubt about them may stop the reader.
+  const options = { target: 'none', lenient: true, categorical: keep, ...present({ header, delimiter, headerRow, encoding }) }
   const records = csvRecords(path, options, context, { keepsEmpty: true, forgetsTexts: true })
   for await (const block of records) {
     const { names, roles } = block.columns

@@ -145,7 +145,7 @@ it('gives the probability of one class with enough digits to rank', async () => 
     .map((line) => Number(line.split(',')[2]))
   expect(found).toEqual([20, -20].map((x) => expect.closeTo(1 / (1 + Math.exp(-x)), 14)))
   expect(Number(stdout.split(',')[1])).toBe(found[0])
-  expect((await tutti('predict', classifier, rows, '--probability-of', 'yes')).stderr).toContain('unknown class')
+  expect((await tutti('predict', classifier, rows, '--probability-of', 'maybe')).stderr).toContain('unknown class')
   expect((await tutti('predict', plain, rows, '--probability-of', '1')).stderr).toContain('does not apply')
 })
 

@@ -1,5 +1,5 @@
 import { existsSync, statSync } from 'node:fs'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { requireLocalPath } from '../../../base/files/local-path.ts'
@@ -11,7 +11,7 @@ import { type RunRow, summarizeRun } from '../../../engine/records/summary.ts'
 import type { Publication, Section } from '../../publish/section.ts'
 import { withColours } from '../../publish/colours.ts'
 import type { Format } from '../../publish/formats.ts'
-import { writeFiles } from '../../publish/write-files.ts'
+import { writeFiles, writeText } from '../../publish/write-files.ts'
 import { answersOf, overviewOf } from '../answers/answers.ts'
 import { groupCases } from '../verdict/case.ts'
 import { counted } from '../../../base/text/format.ts'
@@ -97,8 +97,8 @@ export async function writeReport(records: readonly RunRecord[], options: WriteR
   try {
     await mkdir(options.out, { recursive: true })
     if (!existsSync(reportPath) || !existsSync(resultsPath)) new RunFolder(options.out).keepForeign(['report.html', 'results.json'])
-    await writeFile(reportPath, html)
-    await writeFile(resultsPath, `${JSON.stringify(results, null, 2)}\n`)
+    writeText(options.out, ['report.html', html])
+    writeText(options.out, ['results.json', `${JSON.stringify(results, null, 2)}\n`])
   } catch (error) {
     const failure = writeError(options.out, error)
     if (failure instanceof StorageError) throw failure
