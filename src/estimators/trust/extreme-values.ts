@@ -37,7 +37,10 @@ export function extremeValueWarnings(data: Dataset): Warning[] {
 /** A value such as −999 that is in several rows would be learned as a measurement. @throws {DataError} unless an option has decided it */
 export function requireNoPlaceholders(data: Dataset): void {
   const targets = data.missingTexts ? [] : suspectTarget(data).map(({ column }) => column)
-  const features = sampleColumns(data).columns.filter(({ words, date, at }) => !words && !date && data.declared?.[at] !== 'numeric')
+  const hasNines = isCheckable(data) && columnRanges(data).flat().some(areNines)
+  const features = (hasNines ? sampleColumns(data).columns : []).filter(
+    ({ words, date, at }) => !words && !date && data.declared?.[at] !== 'numeric',
+  )
   for (const column of [...targets, ...features]) {
     const value = placeholderIn(column.values)
     if (value === undefined) continue
@@ -49,6 +52,9 @@ export function requireNoPlaceholders(data: Dataset): void {
   }
 }
 
+const asWritten = (value: number): number => Number(value.toPrecision(7))
+const areNines = (value: number): boolean => /^(-99|-?9{3,})(\.9+)?$/.test(String(asWritten(value)))
+
 /** A repeated number of nines that a wide gap separates from many other values. Without the gap, it may be a true limit, such as of an income. */
 function placeholderIn(values: Float64Array): number | undefined {
   let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
@@ -57,12 +63,11 @@ function placeholderIn(values: Float64Array): number | undefined {
     if (value > most) most = value
   }
   for (const end of [least, most]) {
-    const written = Number(end.toPrecision(7))
-    if (!/^(-99|-?9{3,})(\.9+)?$/.test(String(written))) continue
+    if (!areNines(end)) continue
     const others = values.filter((value) => value !== end && !Number.isNaN(value)).sort()
     if (values.indexOf(end) === values.lastIndexOf(end) || new Set(others).size < fewestValues) continue
     const range: Range = [others[0], others.at(-1)!]
-    if (distance(range, end) > farWidths * (range[1] - range[0])) return written
+    if (distance(range, end) > farWidths * (range[1] - range[0])) return asWritten(end)
   }
   return undefined
 }

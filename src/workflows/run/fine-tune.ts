@@ -20,7 +20,6 @@ import { isTextTask, type OwnSettings, recipeOptions } from './own-settings.ts'
 import { type Recipe, recipeFor } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
 import { flagOf } from '../flags.ts'
-import { readingWhole } from '../../nn/inference/pool-windows.ts'
 
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */
 export function isTrained(model = ''): boolean {
@@ -86,6 +85,7 @@ export async function openTrained(
     const opened = await openPretrained(name, { ...present({ maxTokens, imageSize }), ...asStored }, output)
     if (!rowRules?.isLenient) return opened
     const { TrainedModel } = await import('../../nn/inference/trained-model.ts')
+    const { readingWhole } = await import('../../nn/inference/pool-windows.ts')
     return new TrainedModel(opened.model, opened.values, readingWhole(opened.table, false))
   }
   const { loadModel } = await import('../../nn/inference/trained-model.ts')

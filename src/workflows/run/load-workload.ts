@@ -10,7 +10,7 @@ import { modelOf } from './model-flag.ts'
 import { hasCollection, hasPhotos, readFiles, readsCollection, refuseAugment } from './load-collection.ts'
 import { isModuleFile } from '../../base/files/module-file.ts'
 import { isTextTask, type OwnSettings, recipeOptions } from './own-settings.ts'
-import { askedSystem, type Recipe, recipeFor } from './recipe.ts'
+import { type Recipe, recipeFor } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
 import { readForTranslator } from './text-pairs.ts'
 
@@ -24,7 +24,7 @@ const noCheck: WorkloadCheck = () => Promise.resolve()
 
 /** The model for `--data` without `--model`. */
 export async function defaultModelOf(settings: OwnSettings): Promise<string> {
-  const system = askedSystem(settings)
+  const { system } = settings
   if (settings.edges !== undefined) return ownDefaults.nodes.model
   if ((await hasCollection(settings)) || (!learnsFromUnlabelled(system) && (await hasPhotos(settings)))) return ownDefaults.media.name
   return isTextTask(settings) ? ownDefaults.translator.name : defaultModelFor(system, settings.train?.optimizer?.kind)
@@ -67,7 +67,7 @@ async function loadTable(settings: OwnSettings, output: Reporter, check: Workloa
   const recipeOf = (rows: Dataset) => recipeFor({ data: rows, model }, recipeOptions(withAskedLoss(settings, rows), output))
   const reading: FileSettings = {
     ...(await withSeveralTargets(await pathOfTable(path, settings, output), settings)),
-    unlabelled: learnsFromUnlabelled(askedSystem(settings)) ? 'keep' : 'drop',
+    unlabelled: learnsFromUnlabelled(settings.system) ? 'keep' : 'drop',
     fixesColumns: typeof model !== 'string',
     readBy: { ...settings, partition: settings.train?.partition },
     usedColumns: [],

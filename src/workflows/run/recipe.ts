@@ -1,5 +1,5 @@
 /** Chooses how a network learns the user's data. Commands and scripts both use the table `tasks`. */
-import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
+import type { RunOptions, TrainSpec } from '../../run/options/spec.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { type Collection, isCollection } from '../../data/media/collection.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -8,7 +8,6 @@ import type { FineTuning } from '../../experiments/workloads/fine-tuning.ts'
 import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Warning } from '../../estimators/trust/warning.ts'
-import { findSystem } from '../../systems/index.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { withTestRows } from '../read/load-data.ts'
 import type { RowRules } from '../../data/row-rules.ts'
@@ -26,7 +25,9 @@ export interface Material {
   readonly pairs?: ExampleColumns
 }
 
-export interface RecipeOptions extends FineTuning {
+export interface RecipeOptions extends Omit<FineTuning, 'system'> {
+  /** Absent if tutti chooses the system. */
+  readonly system?: AnySystem
   /** The name in the record. */
   readonly id: string
   readonly note: (text: string) => void
@@ -102,7 +103,7 @@ const table: Task = {
     const { extremeValueWarnings, requireNoPlaceholders } = await import('../../estimators/trust/extreme-values.ts')
     const { fileNameWarnings } = await import('../../estimators/trust/file-names.ts')
     const { id, seed, train } = options
-    const choices = { id, model: material.model, seed, system: askedSystem(options), loss: train?.loss }
+    const choices = { id, model: material.model, seed, system: options.system, loss: train?.loss }
     const made = tableWorkload(await rowsOf(material, options), choices)
     const all = material.data as Dataset
     if (!options.rowRules?.isLenient) requireNoPlaceholders(all)
@@ -115,9 +116,4 @@ const tasks = [media, nodes, fineTuning, translation, table]
 /** The first task that accepts the material wins. */
 export function recipeFor(material: Material, options: RecipeOptions): Promise<Recipe> {
   return tasks.find((each) => each.accepts(material))!.recipe(material, options)
-}
-
-/** Undefined if tutti chooses the system. */
-export function askedSystem({ system = automatic }: Pick<RecipeOptions, 'system'>): AnySystem | undefined {
-  return system === automatic ? undefined : findSystem(system)
 }

@@ -10,9 +10,13 @@ import { tableChecks } from '../read/reading-settings.ts'
 import { warnIfInterrupted } from '../../run/warn-if-interrupted.ts'
 import { withAutoResume } from '../../run/options/auto-resume.ts'
 import { withListeners } from '../../base/callbacks.ts'
+import type { WorkloadOptions } from '../../experiments/workloads/workload.ts'
 
 /** Options of {@link runFile}. */
-export interface RunFileOptions extends Omit<OwnSettings, 'data' | 'task' | 'rowRules' | 'signal'>, ScriptOptions {
+export interface RunFileOptions
+  extends Omit<OwnSettings, 'data' | 'task' | 'rowRules' | 'signal' | 'system'>,
+    Pick<WorkloadOptions, 'system'>,
+    ScriptOptions {
   /** With `text`, the model learns to write the target (default: by the target). */
   readonly task?: 'classes' | 'values' | 'text'
   readonly onEvent?: RunOptions['onEvent']
@@ -28,7 +32,7 @@ export interface RunFileOptions extends Omit<OwnSettings, 'data' | 'task' | 'row
 export async function runFile(path: string, options: RunFileOptions = {}): Promise<TrainRun> {
   requireKind('runFile', 'path', kinds.text, path)
   requireKind('runFile', 'options', kinds.object, options)
-  const { recipeChecks, trainRecipe } = await import('./train-own.ts')
+  const { askedSystem, recipeChecks, trainRecipe } = await import('./train-own.ts')
   const { defaultModelOf, loadOwn } = await import('./load-workload.ts')
   const { isTrained, refuseFineTuning } = await import('./fine-tune.ts')
   const { onEvent, ...all } = await withAutoResume(options)
@@ -37,7 +41,7 @@ export async function runFile(path: string, options: RunFileOptions = {}): Promi
   requireOptions('runFile', Object.fromEntries(entries.filter(([name]) => Object.hasOwn(known, name))), known)
   const training = Object.fromEntries(entries.filter(([name]) => !Object.hasOwn(known, name)))
   return await asScript(options, async ({ output }) => {
-    const asked = { ...all, data: path, rowRules: rowRulesOf(all.resume) } as OwnSettings
+    const asked = { ...all, data: path, system: askedSystem(all), rowRules: rowRulesOf(all.resume) } as OwnSettings
     const settings = { ...asked, model: asked.model ?? (await defaultModelOf(asked)) }
     if (!isTrained(settings.model)) refuseFineTuning(settings)
     const loaded = await loadOwn(settings, output)

@@ -1,12 +1,12 @@
 /** Trains on the data of a script, with the recipes of `tutti run --data`. */
 import { Model } from '../../nn/model.ts'
-import type { RunOptions, TrainSpec } from '../../run/options/spec.ts'
+import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
 import { type Collection, isCollection } from '../../data/media/collection.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import type { FineTuning } from '../../experiments/workloads/fine-tuning.ts'
 import type { Loaded } from './load-workload.ts'
-import { askedSystem, type Material, recipeFor, type RecipeOptions } from './recipe.ts'
+import { type Material, recipeFor, type RecipeOptions } from './recipe.ts'
 import { type TrainRun, trainRunOf } from '../../run/train-result.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { WorkloadOptions } from '../../experiments/workloads/workload.ts'
@@ -26,6 +26,8 @@ import { rowRulesOf } from '../../run/launch/same-rows.ts'
 import { runAndScore } from '../../experiments/workloads/run.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { take } from '../../data/rows/take.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import { findSystem } from '../../systems/index.ts'
 
 /** Options of `runWorkload` for your own dataset. */
 export interface RowsOptions extends FineTuning, Pick<RecipeOptions, 'split'> {
@@ -69,8 +71,10 @@ export async function trainOnData(
   const { given, model } = material
   const name = given ? (given.origin?.name ?? given.model.name) : typeof model === 'string' ? model : (model as Model).name || 'model'
   const rowRules = rowRulesOf(options.resume)
+  const { system: _system, ...choices } = options
   const recipe = await recipeFor(material, {
-    ...options,
+    ...choices,
+    ...present({ system: askedSystem(options) }),
     id: run.workload ?? workloadName(name, data.name),
     rowRules,
     findsNoAnswers: !rowRules.findsAnswers,
@@ -112,4 +116,9 @@ export async function trainRecipe(
   const { record, model } = await runAndScore(recipe.workload, options, run, recipe.data)
   if (recipe.hasProfile && options.out !== undefined) describeNetworkRows(options.out, recipe.data, say)
   return trainRunOf(record, { model: model! }, options.out)
+}
+
+/** Undefined if tutti chooses the system. */
+export function askedSystem({ system = automatic }: Pick<WorkloadOptions, 'system'>): AnySystem | undefined {
+  return system === automatic ? undefined : findSystem(system)
 }

@@ -45,7 +45,6 @@ import { showStages } from '../../terminal/show-stages.ts'
 import { timeRun } from '../../../run/options/time-stages.ts'
 import { fabricOf, choosesOnHosts } from '../../../fabric/host-choice.ts'
 import { defaultModelOf, type Loaded, loadListed, loadOwn, type WorkloadCheck } from '../../../workflows/run/load-workload.ts'
-import { ofClasses } from '../../../estimators/model-contents.ts'
 import { refuseForListed } from '../../../workflows/read/reading-settings.ts'
 
 const { testShare, network, given, fineTuning } = ownDefaults
@@ -226,6 +225,7 @@ async function run(flags: RunFlags, context: CommandContext): Promise<void> {
   // The run has reported a record that cannot be written.
   if (hasStepped) writeFailure(() => new RunFolder(dir).addStages(stages))
   printRun({ ...record, summary: { ...record.summary, stages } }, dir, output)
+  const { ofClasses } = await import('../../../estimators/model-contents.ts')
   if (!listed && data.classes && !output.json) output.note(`the model contains ${ofClasses}`)
   if (files && record.summary.score?.rows !== undefined)
     output.note(`${join(dir, 'report.html')} has the scores (tutti evaluate --save-rows also shows the worst mistakes)`)
