@@ -1,10 +1,10 @@
-/** A text that is longer than the input of an encoder is read in windows. Its embedding is their mean. */
+/** A text that is longer than the input of an encoder is read in windows. Its embedding or its scores are their mean. */
 import type { Model } from '../model.ts'
-import type { TextJSON } from '../onnx/metadata.ts'
 import { DataError } from '../../base/errors.ts'
-import type { ModelTable } from './model-rows.ts'
+import { type ModelTable, rowForm } from './model-rows.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { inputTexts, paddedRows } from '../pretrained/text-rows.ts'
+import { sumOf } from '../../base/sums.ts'
 import { isOfHead } from '../adapt.ts'
 import { outputNamed } from '../graph/graph.ts'
 import { stepsOf } from '../shorten.ts'
@@ -14,21 +14,28 @@ import type { Predictions } from '../predictor.ts'
 /** A longer text is refused. Its mean would say little, and its cost would have no bound. */
 const mostWindows = 64
 
-/** Whether a model returns one embedding for each text. */
-export function embedsTexts({ graph, parameters }: Model, { text, classes }: ModelTable): boolean {
+/** Whether a model returns one vector for each text, instead of one for each token. */
+export function sumsUpTexts({ graph }: Model, { text }: ModelTable): boolean {
   const { shape } = outputNamed(graph, 'output')
+  return text !== undefined && shape.length === 2 && shape[0] === 'batch'
+}
+
+/** Whether a model returns one embedding for each text. */
+export function embedsTexts(model: Model, table: ModelTable): boolean {
+  const { shape } = outputNamed(model.graph, 'output')
   // The head of an imported ONNX file can have any name.
-  const hasHead = classes !== undefined || shape[1] === 1 || parameters.some(({ name }) => isOfHead(name))
-  return text !== undefined && shape.length === 2 && shape[0] === 'batch' && !hasHead
+  const hasHead = table.classes !== undefined || shape[1] === 1 || model.parameters.some(({ name }) => isOfHead(name))
+  return sumsUpTexts(model, table) && !hasHead
 }
 
 /** @param embed - Predicts padded rows of tokens @throws {DataError} naming a text that is too long */
 export async function poolWindows(
   model: Model,
-  text: TextJSON,
+  table: ModelTable,
   rows: unknown,
   embed: (tokens: Int32Array) => Promise<Predictions>,
 ): Promise<Predictions> {
+  const text = table.text!
   const steps = stepsOf(model)
   const tokenizer = tokenizerOf(text)
   const known = new Map<string, number[][]>()
@@ -45,28 +52,27 @@ export async function poolWindows(
   if (all.shape[0] === windows.length) return all
   const width = all.shape[1]!
   const values = new Float32Array(windows.length * width)
+  const isEmbedding = embedsTexts(model, table)
   let next = 0
   for (const [row, own] of windows.entries()) {
     const vectors = own.map(() => all.values.subarray(width * next, width * ++next))
-    values.set(
-      own.length === 1
-        ? vectors[0]!
-        : meanOf(
-            vectors,
-            own.map(({ length }) => length),
-          ),
-      row * width,
-    )
+    const lengths = own.map(({ length }) => length)
+    const mean = own.length === 1 ? vectors[0]! : meanOf(vectors, lengths)
+    values.set(isEmbedding && own.length > 1 ? withLengthOf(vectors, mean) : mean, row * width)
   }
-  return { shape: [windows.length, width], values }
+  return rowForm(model, table).answer({ shape: [windows.length, width], values })
 }
 
-/** The mean has the mean length of the vectors, so that those of length 1 give another such one. */
 function meanOf(vectors: readonly Float32Array[], weights: readonly number[]): Float32Array {
-  const sum = vectors[0]!.map((_, at) => vectors.reduce((total, vector, i) => total + weights[i]! * vector[at]!, 0))
-  const length = vectors.reduce((total, vector) => total + Math.hypot(...vector), 0) / vectors.length
-  const scale = length / (Math.hypot(...sum) || 1)
-  return sum.map((value) => value * scale)
+  const total = sumOf(weights)
+  return vectors[0]!.map((_, at) => sumOf(vectors.map((vector, i) => weights[i]! * vector[at]!)) / total)
+}
+
+/** Scales a vector to the mean length of others, so that embeddings of length 1 give another such one. */
+function withLengthOf(others: readonly Float32Array[], vector: Float32Array): Float32Array {
+  const length = sumOf(others.map((other) => Math.hypot(...other))) / others.length
+  const scale = length / (Math.hypot(...vector) || 1)
+  return vector.map((value) => value * scale)
 }
 
 /** Sets or removes `readsWhole`. */

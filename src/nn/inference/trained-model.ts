@@ -31,7 +31,7 @@ import { type Answerer, answerer } from './answerer.ts'
 import { predictRowsOf } from './predict-rows.ts'
 import { isUnseen, peekValues, watchValues } from './unseen-values.ts'
 import { requireDeviceChoice } from '../device-choice.ts'
-import { embedsTexts, poolWindows } from './pool-windows.ts'
+import { poolWindows, sumsUpTexts } from './pool-windows.ts'
 
 /** Options of {@link loadModel}. */
 export const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
@@ -96,8 +96,8 @@ export class TrainedModel implements AsyncDisposable {
         ? this.#kept.predict(input, options, values, () => this.predictor(options), stop)
         : this.#keptForFew.predict(input, options, values, () => this.predictor({ ...options, batchSize }), stop)
     const { text } = this.table
-    const pools = text?.readsWhole && text.secondColumn === undefined && !areTokens(rows) && embedsTexts(this.model, this.table)
-    return pools ? poolWindows(this.model, text, rows, compute) : compute(rows)
+    const pools = text?.readsWhole && text.secondColumn === undefined && !areTokens(rows) && sumsUpTexts(this.model, this.table)
+    return pools ? poolWindows(this.model, this.table, rows, compute) : compute(rows)
   }
 
   /** Predicts one object for each row, as every model does. It accepts the rows and options of {@link predict}. */

@@ -85,7 +85,7 @@ export interface TextJSON {
   readonly prompt?: string
   /** Whether a long text loses its start instead of its end. */
   readonly keepsEnd?: boolean
-  /** Set unless the user has asked for a cut. An embedding then pools the windows of a long text, and an answer in training must fit. */
+  /** Absent if the user has asked for a cut, or if a head has learned from cut texts. Otherwise long texts are pooled, and answers must fit. */
   readonly readsWhole?: true
   /** Whether texts are split without the corrections of the library, and cut by their characters. */
   readonly isBasic?: boolean

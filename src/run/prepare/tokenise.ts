@@ -12,6 +12,9 @@ import { exampleRows, runningRows, tokenDataset, type TokenRow } from '../../nn/
 import { hasMessages } from '../../nn/pretrained/chat/example-tokens.ts'
 import { answeringText, columnsOfExamples, continuingText, examplesOf } from '../../nn/pretrained/chat/find-examples.ts'
 import { inputTexts, paddedRows, textOrder, textsOf, tokensOf } from '../../nn/pretrained/text-rows.ts'
+import { readingWhole } from '../../nn/inference/pool-windows.ts'
+import { counted } from '../../base/text/format.ts'
+import { note } from '../../base/warn.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { PreparedSpec } from './preprocess.ts'
 
@@ -35,6 +38,8 @@ export function tokenise(
   const isFixed = text.source !== undefined || !canShorten(given.model)
   const model = isFixed ? given.model : shorten(given.model, Math.min(stepsOf(given.model), roundedLength(longest)))
 
+  const isCut = !predictsTokens(model) && text.readsWhole && noteCuts(data, text, [ofData, ofTest], stepsOf(given.model))
+
   const datasetOf = (rows: Labels, tokens: readonly TokenRow[], test?: Dataset): Dataset => {
     const { name, target, targetName, classes } = rows
     if (predictsTokens(model)) return tokenDataset(model, text, tokens, name, test)
@@ -46,8 +51,21 @@ export function tokenise(
     model: new TrainedModel(model, given.values),
     data: datasetOf(data, ofData, data.test && datasetOf(...byLength(data.test, ofTest))),
     ...(validation && { validation: datasetOf(...byLength(validation, ofValidation)) }),
-    text,
+    text: isCut ? readingWhole({ text }, false).text! : text,
   }
+}
+
+/** A head that has learned the starts of long texts also answers from them, so that its score holds. @returns whether a text was cut */
+function noteCuts(data: Dataset, text: TextJSON, tokens: readonly (readonly TokenRow[])[], steps: number): boolean {
+  const full = [data, data.test].flatMap((rows, at) =>
+    rows && tokens[at]!.some(({ input }) => input.length === steps)
+      ? inputTexts(rows, text).filter((_, row) => tokens[at]![row]!.input.length === steps)
+      : [],
+  )
+  const count = tokensOf(full, text, steps + 1).filter(({ length }) => length > steps).length
+  if (count > 0)
+    note(`${counted(count, 'text')} of ${data.name} had more than ${steps} tokens, so the model reads only that many of any text`)
+  return count > 0
 }
 
 interface Reader {

@@ -18,6 +18,7 @@ import type { SiteTable } from './site-table.ts'
 import { commonTraining, recordSpec } from './training-options.ts'
 import { lossNames } from '../../nn/losses.ts'
 import { defaultLoss } from '../../run/prepare/objective.ts'
+import { readingWhole } from '../../nn/inference/pool-windows.ts'
 import { languageColumns, textColumn } from './text-columns.ts'
 
 export const defaultNetworkSystem = ({ selection }: SiteTable): string => (selection.epsilon === undefined ? 'local' : 'fl-secagg')
@@ -75,7 +76,8 @@ async function modelAndRows(table: SiteTable, spec: TrainSpec, { signal }: RunOp
       [],
       given,
     )
-    const known = { ...learned, text: { ...learned.text, column }, ...present({ classes: data.classes }) }
+    // The sites do not tell whether they cut their texts, so the model cuts them as they would.
+    const known = readingWhole({ ...learned, text: { ...learned.text, column }, ...present({ classes: data.classes }) }, false)
     return { network: given, steps: [], rows, known, columns: [{ name: column, words: [] }] }
   }
   const step = prepare ?? learned.preparation
