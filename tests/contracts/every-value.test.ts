@@ -182,16 +182,17 @@ describe('a column in the names of folders', () => {
   })
 })
 
-it('an empty text differs from NULL in Parquet', async () => {
+it.each(['blank.parquet', 'blank.jsonl'])('an empty text differs from NULL in %s', async (file) => {
   const texts = Array.from({ length: 90 }, (_, at) => ['', null, 'a'][at % 3]!)
   const columnData = [
     { name: 'x', type: 'STRING', data: texts },
     { name: 'y', type: 'DOUBLE', data: texts.map((_, at) => 10.5 * (at % 3)) },
   ] as const
   writeFileSync('blank.parquet', Buffer.from(parquetWriteBuffer({ columnData: [...columnData] })))
-  await fitted('blank.parquet')
-  const fromScript = await (await load('of-blank.parquet')).predictRows([{ x: '' }, { x: null }])
-  const { predictions } = JSON.parse((await tutti('predict', 'of-blank.parquet', 'blank.parquet', '--json')).stdout)
+  write('blank.jsonl', '', 90, (at) => JSON.stringify({ x: texts[at], y: 10.5 * (at % 3) }))
+  await fitted(file)
+  const fromScript = await (await load(`of-${file}`)).predictRows([{ x: '' }, { x: null }])
+  const { predictions } = JSON.parse((await tutti('predict', `of-${file}`, file, '--json')).stdout)
   for (const at of [0, 1])
     expect([fromScript[at]!.prediction, predictions[at].values[0]]).toEqual(Array(2).fill(expect.closeTo(10.5 * at, 2)))
 })
@@ -358,6 +359,20 @@ it('the embedding of a long text depends on its end, unless the user asks for a 
   await expect((await loadPretrained(folder)).predict(['it is good '.repeat(20_000)])).rejects.toThrow('too long')
 })
 
+it('a head reads the end of a long text, unless it has learned from cut texts', async () => {
+  const folder = join(import.meta.dirname, '../golden/pretrained/bert')
+  const long = (end: string) => `${'it is good '.repeat(60)}${end}`
+  const areEqual = async (name: string, textOf: (at: number) => string): Promise<boolean> => {
+    const file = write(`${name}.csv`, 'text,mood', 40, (at) => `${textOf(at)},${at % 2 ? 'good' : 'bad'}`)
+    expect(await tutti('run', '--model', folder, '--data', file, '--epochs', '1', '--out', name)).toMatchObject({ exitCode: 0 })
+    const [first, second] = await (await load(name)).predictRows([long('the'), long('a')])
+    expect(['good', 'bad']).toContain(first.prediction)
+    return JSON.stringify(first) === JSON.stringify(second)
+  }
+  expect(await areEqual('short', (at) => `it is ${'a '.repeat(at % 9)}good`)).toBe(false)
+  expect(await areEqual('long', (at) => long('a '.repeat(at)))).toBe(true)
+})
+
 it.each([
   ['999.9', (at: number) => (at % 20 === 3 ? -999.9 : at % 37), '-999.9'],
   ['9999', (at: number) => (at % 20 === 3 ? 9999 : at % 37), '9999'],
@@ -376,6 +391,47 @@ it('a total needs a decision above a mean, and in a part', async () => {
   mkdirSync('totals')
   for (const name of ['a', 'b']) write(`totals/${name}.csv`, 'shop,x,y', 40, rowOf, 'Total,780,1580\n')
   await expect(data.readFile('totals')).rejects.toThrow('ends with a total')
+})
+
+describe('lines that are no rows', () => {
+  const rowOf = (at: number) => `shop ${at % 5},${at},${2 * at}.5`
+  const clean = async () => (await data.readFile(write('plain.csv', 'shop,x,y', 40, rowOf))).hash
+  const streamed = (file: string) => tutti('stream', file, '--target', 'y', '--out', `of-${file}`)
+
+  it.each([
+    ['a total without a name', 'shop,x,y', ',780,1580\n'],
+    ['a total with another name', 'shop,x,y', 'All shops,780,1580\n'],
+    ['a first total', 'shop,x,y\nTotal,780,1580', ''],
+    ['units', 'shop,x,y\n,kg,EUR', ''],
+    ['units in brackets', 'shop,x,y\nname,[m/s],[-]', ''],
+  ])('%s give the rows of a clean file', async (name, header, end) => {
+    expect((await data.readFile(write(`${name}.csv`, header, 40, rowOf, end))).hash).toBe(await clean())
+  })
+
+  it('are left out of each part, and of predictions', async () => {
+    mkdirSync('measured')
+    for (const name of ['a', 'b']) write(`measured/${name}.csv`, 'shop,x,y\n,kg,EUR', 40, rowOf)
+    expect((await data.readFile('measured')).rows).toBe(80)
+    expect(await fitted(write('units.csv', 'shop,x,y\n,kg,EUR', 40, rowOf))).toMatchObject({ exitCode: 0 })
+    const lines = (await tutti('predict', 'of-units.csv', 'units.csv', '--keep', 'x')).stdout.trim().split('\n')
+    expect([lines.length, lines[0]]).toEqual([40, expect.stringMatching(/^0,/)])
+  })
+
+  it('are told from a row with one word, and from a large row', async () => {
+    expect((await data.readFile(write('word.csv', 'shop,x,y\nshop 9,sick,3.5', 40, rowOf))).rows).toBe(41)
+    expect((await data.readFile(write('large.csv', 'shop,x,y', 40, rowOf, 'shop 1,781,1590\n'))).rows).toBe(41)
+  })
+
+  it('stop the reader at a second table', async () => {
+    const file = write('second.csv', 'x,z,y', 40, (at) => `${at},${at % 7},${at % 2 ? 'a' : 'b'}`, '\narea,staff,town\n1000,3,Bonn\n')
+    await expect(data.readFile(file)).rejects.toThrow('line 43: the line looks like another header')
+  })
+
+  it('stop a stream at a total, and at a placeholder', async () => {
+    expect((await streamed(write('flow.csv', 'shop,x,y', 40, rowOf, 'Total,780,1580\n'))).stderr).toContain('line 42: the row has the sums')
+    const file = write('nines.csv', 'x,y', 60, (at) => `${at % 9 ? at : -999},${at}.5`)
+    expect(await streamed(file)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('x seems to have a placeholder') })
+  })
 })
 
 it('grouped thousands need a decision between tabs', async () => {

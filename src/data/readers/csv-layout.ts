@@ -10,6 +10,7 @@ import { findPoint, hasTwoReadings, notationFault, numberOf } from './number-tex
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
 import type { SelectingOptions } from './table-options.ts'
+import { startsWithUnits } from './unit-line.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** In order of preference, in case several delimiters fit equally well. */
@@ -63,14 +64,17 @@ export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undef
   let header = findHeader([body[0], ...others], width, point, options)
   if (header.assumed !== undefined && isUsualRow(body.length - others.length, others)) header = findHeader(body, width, point, options)
   if (header.assumed !== undefined) assumed.push({ kind: 'header', text: header.assumed })
-  const sample = header.isThere ? others : body
+  const units = header.isThere && !options.lenient && startsWithUnits(others, point) ? others[0] : undefined
+  if (units) assumed.push({ kind: 'rows', text: `line ${units.line} has the units of the columns, so it is left out` })
+  const sample = header.isThere ? others.slice(units ? 1 : 0) : body
   const ambiguous = header.isThere && areValues(body[0].fields, others) && { areNamesValues: true as const }
-  const skip = titles + (header.isThere ? 1 : 0)
+  const skip = titles + (header.isThere ? 1 : 0) + (units ? 1 : 0)
   const above = { skip, skipLines: records[skip - 1]?.line ?? 0, header: header.isThere ? body[0].fields : undefined }
   return {
     ...syntax,
     ...above,
     ...ambiguous,
+    ...(units && { units: units.fields }),
     point,
     width,
     names: options.columns ?? header.names,
@@ -138,7 +142,6 @@ function settlePoint(
   return { point, notes: [{ kind: 'numbers', text, doubt }] }
 }
 
-/** Detects the decimal separator. If the first rows are ambiguous, it looks at all given rows. */
 /** Whether a column has both `876` and `1.353`. Between commas, only a point can be the decimal separator. */
 function seemGrouped(rows: readonly TextRecord[], delimiter: string): boolean {
   const has = (column: number, form: RegExp): boolean => rows.some(({ fields }) => form.test(fields[column] ?? ''))
@@ -146,6 +149,7 @@ function seemGrouped(rows: readonly TextRecord[], delimiter: string): boolean {
   return upTo(width).some((column) => has(column, /^[1-9]\d\d$/) && has(column, /^[1-9]\.\d{3}$/))
 }
 
+/** Detects the decimal separator. If the first rows are ambiguous, it looks at all given rows. */
 function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean, columns?: readonly number[]): ReturnType<typeof findPoint> {
   const fieldsOf = (some: readonly TextRecord[]): string[] => some.flatMap(({ fields }) => columns?.map((at) => fields[at] ?? '') ?? fields)
   const found = findPoint(fieldsOf(rows.slice(0, comparedRows)), isCommaUsual)

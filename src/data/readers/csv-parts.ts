@@ -113,23 +113,25 @@ export class CsvHeads {
 
   /** Finds the header of a part, which may lack one, as the output of `split` does. @throws {DataError} if it has other columns */
   startOf({ head, isWhole, stream: { path } }: TextFile, layout: CsvLayout, rows = leastRows): PartStart {
-    const { header, width, point, skip } = layout
+    const { header, units, width, point, skip } = layout
     this.#parser ??= new CellParser(headBytes, layout, new Uint8Array(0))
     const records = new TextHead(head, isWhole, this.#letters, this.#parser).records(layout, skip + Math.max(rows, leastRows), headBytes)
     const isDeclared = records[0]?.fields[0]?.startsWith('sep=') === true
     const copy = records.slice(0, skip).findIndex(({ fields }) => header?.every((name) => fields.includes(name)))
-    const titles = copy >= 0 ? copy : Math.min(countTitles(records, width, isDeclared), skip - (header ? 1 : 0))
+    const titles = copy >= 0 ? copy : Math.min(countTitles(records, width, isDeclared), skip - (header ? 1 : 0) - (units ? 1 : 0))
     const from = (first: number): PartStart => ({ skipLines: records[first - 1]?.line ?? 0, sample: records.slice(first, first + rows) })
     const own = records[titles]?.fields
     if (!header || !own) return from(titles)
-    if (own.length === header.length && own.every((name, at) => name === header[at])) return from(titles + 1)
+    const hasUnits = units && records[titles + 1]?.fields.every((field) => units.includes(field))
+    const firstRow = titles + (hasUnits ? 2 : 1)
+    if (own.length === header.length && own.every((name, at) => name === header[at])) return from(firstRow)
     const names = new Set(header)
     const hasNames = own.filter((name) => name !== '' && names.has(name)).length * 2 > own.length
     const { headerRow: _, ...options } = this.#options
     if (!hasNames && !findHeader(records.slice(titles), width, point, { ...options, header: 'auto' }).isThere) return from(titles)
     const order = columnOrder('csv', path, header, own)
     if (order.length !== width) throw partFault('csv', path, `the columns ${listed(header)}`, 'a different order')
-    const { skipLines, sample } = from(titles + 1)
+    const { skipLines, sample } = from(firstRow)
     return { skipLines, order, sample: sample.map(({ fields, line }) => ({ fields: order.map((place) => fields[place] ?? ''), line })) }
   }
 

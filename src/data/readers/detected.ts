@@ -16,12 +16,14 @@ export interface TextRecord {
 /** The format of a CSV file, as detected from its first records. */
 export interface CsvLayout extends CellSyntax {
   readonly point: '.' | ','
-  /** Number of records before the first row: titles and the header. */
+  /** Number of records before the first row: titles, the header and its units. */
   readonly skip: number
   /** The line on which the last skipped record begins, or 0. */
   readonly skipLines: number
   /** The fields of the header, as they are written. */
   readonly header: readonly string[] | undefined
+  /** The line of units below the header. */
+  readonly units?: readonly string[]
   /** Set if the names also occur as values, so that a row that equals the header is kept. */
   readonly areNamesValues?: true
   /** Number of fields in a row. */

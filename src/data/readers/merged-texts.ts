@@ -28,12 +28,15 @@ export class MergedTexts {
   /** The features that have both empty texts and NULL. */
   readonly blanks = new Set<number>()
 
-  constructor({ names, roles, literals }: TableColumns, textAt: SourceText) {
+  constructor({ area, names, roles, literals, perhapsDates }: TableColumns, textAt: SourceText) {
     this.#names = names
     this.#roles = roles
     this.#textAt = textAt
-    for (const [column, kind] of literals) {
-      const isText = kind !== 'key' && (roles[column] === 'categorical' || roles[column] === 'label')
+    for (const [column, role] of roles.entries()) {
+      // JSON declares no columns, but each of its values has a type.
+      const isJsonText = area === 'json' && role === 'categorical' && !perhapsDates.has(column)
+      const isDeclared = literals.has(column) ? literals.get(column) !== 'key' : isJsonText
+      const isText = isDeclared && (role === 'categorical' || role === 'label')
       if (isText) this.#open.set(column, { firsts: new Map(), seen: new Int32Array(cacheSize).fill(-1) })
     }
   }

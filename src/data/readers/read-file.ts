@@ -129,12 +129,19 @@ async function readWith<O extends ReadOptions>(
     return read(more).catch((next: unknown) => readAgain(next, more))
   }
   const { parts, dataset } = await read().catch((error: unknown) => readAgain(error, {}))
-  const totals = dataset.assumed?.find((each) => each.totals)?.totals
-  if (totals && Object.keys(inner).length === 0 && options.rows === undefined && !(options as TableOptions).lenient) {
-    if (!files) return await withoutTotal(dataset, totals, (rows) => readWith(reader, path, { ...options, rows }, context, inner))
-    const fix = `remove it, or rows: ${dataset.rows} reads it`
-    if (context.isForUser)
+  const isWhole = Object.keys(inner).length === 0 && options.rows === undefined && options.skipRows === undefined
+  if (isWhole && !(options as TableOptions).lenient) {
+    const hasTotal = dataset.assumed?.some((each) => each.totals)
+    if (files && hasTotal && context.isForUser) {
+      const fix = `remove it, or rows: ${dataset.rows} reads it`
       throw new DataError(faultText(`data: a part of ${dataset.name} ends with a total`, 'only rows of data', 'that row', fix))
+    }
+    // Totals come from spreadsheets.
+    if (!files && (hasTotal || (context.isForUser && ['csv', 'tsv', 'xlsx'].includes(reader.id)))) {
+      const { withoutTotal } = await import('./total-rows.ts')
+      const shorter = await withoutTotal(dataset, (range) => readWith(reader, path, { ...options, ...range }, context))
+      if (shorter) return shorter
+    }
   }
   checkUnusedOptions(reader.id, options, dataset)
   // The reader chose these options after it saw all rows, so they also apply to any range of rows.
@@ -165,18 +172,6 @@ function withDefaults<O extends TableOptions>(reader: string, options: O, files:
   const folderColumns = options.folderColumns ?? varyingKeys(reader, files, options)
   const ignore = options.ignore && withoutKeys(reader, files, options.ignore)
   return { ...options, ...(ignore && { ignore }), detect: options.detect ?? 'full', ...(folderColumns.length > 0 && { folderColumns }) }
-}
-
-/** @throws {DataError} unless the last row has sums */
-async function withoutTotal(all: Dataset, totals: number, readFirst: (rows: number) => Promise<Dataset>): Promise<Dataset> {
-  const { name, rows } = all
-  if (totals > 1 || !(await import('./last-total.ts')).endsWithSums(all)) {
-    const fix = `rows: ${rows - totals} leaves it out, and rows: ${rows} reads it`
-    throw new DataError(faultText(`data: the last row of ${name} is called a total`, 'the sums of the other rows', 'other numbers', fix))
-  }
-  const dataset = await readFirst(rows - 1)
-  const note = { kind: 'rows', text: 'the last row has the sums of the others, so it is left out' } as const
-  return changeDataset(dataset, { assumed: [...(dataset.assumed ?? []), note] })
 }
 
 /** Reads the files of `parts`, or else `path`, with options that have been checked. */

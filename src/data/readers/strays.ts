@@ -48,6 +48,19 @@ export class Strays {
     if ((rule === 'text' && !isMarker(text)) || (found.texts.size >= manyStrays && !isAmount)) this.#mixed.set(column, fault())
   }
 
+  /** @throws {DataError} if one line has different words in most columns of numbers, as the header of another table does */
+  requireOneTable({ area, roles }: TableColumns): void {
+    const words = this.firsts.filter(({ text }) => !isMarker(text) && !/^\P{L}*\d/u.test(text))
+    const numeric = roles.filter((role) => role === 'numeric').length
+    for (const strays of Map.groupBy(words, ({ path, line }) => `${line} ${path}`).values()) {
+      const texts = [...new Set(strays.map(({ text }) => text))].map(excerpt)
+      if (texts.length < 2 || 2 * strays.length <= numeric) continue
+      const { path, line } = strays[0]
+      const mend = `save each table as a file of its own, or missingValues: [${texts.join(', ')}] reads the line as a row`
+      throw fileFault({ area, path, line, what: 'the line looks like another header', expected: 'numbers', got: listed(texts), mend })
+    }
+  }
+
   /** @throws {DataError} if some columns must be read again as categories; `details.mixed` lists them */
   notes(columns: TableColumns, textColumns: readonly number[]): Assumption[] {
     const { names, path } = columns

@@ -45,6 +45,7 @@ export function tableDataset(found: TableFindings, rows: TableRows, assumed: rea
   const { facts, features, target, classes } = rows
   const places = found.features.map(({ column }) => column)
   const types = declaredTypes({ ...columns, width: roles.length }, options)
+  if (!options.lenient) found.strays.requireOneTable(columns)
   const markers = found.strays.texts
   const notes = [...assumed, ...notesOf(found, rows), ...idNotes(found, rows, types), ...roundingNotes(found.features, columns)]
   const dataset = makeDataset({

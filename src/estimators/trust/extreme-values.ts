@@ -1,5 +1,5 @@
 /** Finds values that a wide gap separates from the others of their column, such as −999 or 9999-12-31. A long tail has no such gap. */
-import { faultText, listed } from '../../base/text/fault-text.ts'
+import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
@@ -11,8 +11,7 @@ import type { Warning } from './warning.ts'
 import { type Band, bandsOutside, distance, type Place, type Range } from './column-passes.ts'
 import { takeOf } from '../../data/rows/take.ts'
 import { sumOf } from '../../base/sums.ts'
-import { DataError } from '../../base/errors.ts'
-import { shellWord } from '../../base/text/shell-word.ts'
+import { areNines, placeholderFault, placeholderIn } from '../../data/placeholders.ts'
 
 /** A gap is wide if it exceeds this many widths of the range before it. */
 const farWidths = 5
@@ -44,32 +43,8 @@ export function requireNoPlaceholders(data: Dataset): void {
   for (const column of [...targets, ...features]) {
     const value = placeholderIn(column.values)
     if (value === undefined) continue
-    const keeps = targets.includes(column) ? '--missing-values NA keeps it' : `--numeric ${shellWord(column.label)} keeps it`
-    const fix = `--missing-values=${value},NA reads it as missing, and ${keeps}`
-    throw new DataError(
-      faultText(`data: ${column.label} seems to have a placeholder`, 'values near the others', `${value} in several rows`, fix),
-    )
+    throw placeholderFault(column.label, value, targets.includes(column))
   }
-}
-
-const asWritten = (value: number): number => Number(value.toPrecision(7))
-const areNines = (value: number): boolean => /^(-99|-?9{3,})(\.9+)?$/.test(String(asWritten(value)))
-
-/** A repeated number of nines that a wide gap separates from many other values. Without the gap, it may be a true limit, such as of an income. */
-function placeholderIn(values: Float64Array): number | undefined {
-  let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
-  for (const value of values) {
-    if (value < least) least = value
-    if (value > most) most = value
-  }
-  for (const end of [least, most]) {
-    if (!areNines(end)) continue
-    const others = values.filter((value) => value !== end && !Number.isNaN(value)).sort()
-    if (values.indexOf(end) === values.lastIndexOf(end) || new Set(others).size < fewestValues) continue
-    const range: Range = [others[0], others.at(-1)!]
-    if (distance(range, end) > farWidths * (range[1] - range[0])) return asWritten(end)
-  }
-  return undefined
 }
 
 /** A column that may have extreme values, with the usual range of its sample. */

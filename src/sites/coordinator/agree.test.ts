@@ -17,6 +17,12 @@ it('lists all other differences, with the likely partners', () => {
   )
 })
 
+it('refuses different units', () => {
+  const withUnits = (...units: (string | undefined)[]) => sitesOf(units.map((unit) => ({ columns: [{ name: 'weight', unit }] })))
+  expect(() => agreeOn(withUnits('kg', undefined, 'lb'), {})).toThrow('site c has lb in the column weight, but a has kg')
+  expect(agreeOn(withUnits('kg', undefined, 'kg'), {}).columns).toEqual([{ name: 'weight' }])
+})
+
 it('refuses to ignore a misspelt column, and notes one that no site offers', () => {
   expect(() => agreeOn(withNames('age', 'age'), { ignore: ['aeg'] })).toThrow('did you mean age?')
   expect(agreeOn(withNames('age', 'age'), { ignore: ['patient'] }).doubts.join()).toContain("no site offers the column 'patient'")

@@ -40,6 +40,7 @@ export function agreeOn(sites: ReadonlyMap<string, Description>, options: TableO
   const ofIgnored = unknownIgnored(sites, options.ignore ?? [])
   const all = [...matched].map(([name, found]) => ({ name, found: found.filter(({ isEmpty }) => !isEmpty) }))
   requireSameTypes(all, options.epsilon !== undefined)
+  for (const column of all) requireOneUnit(column)
   const features = all.filter(({ name }) => name !== options.target)
   if (features.length === 0) throw new DataError('sites: no column is left — expected at least one besides the target')
 
@@ -82,6 +83,14 @@ function requireSameTypes(all: readonly Matched[], isPrivate: boolean): void {
     ? 'the owners must write the same kind of ranges: [0, 1] for numbers, or ["0", "1"] for categories and classes'
     : 'an owner must replace its codes with the rule words, or set categorical, numeric or dates under read'
   throw new DataError(shownText(`${problems.map(({ text }) => text).join('; ')} (${fix})`), { columns: problems.map(({ name }) => name) })
+}
+
+function requireOneUnit({ name, found }: Matched): void {
+  const [first, ...others] = found.filter(({ unit }) => unit)
+  const odd = others.find(({ unit }) => unit !== first!.unit)
+  if (!odd) return
+  const text = `site ${odd.site} has ${odd.unit} in the column ${name}, but ${first!.site} has ${first!.unit}`
+  throw new DataError(shownText(`${text} (an owner must convert its numbers with the rule scale)`), { columns: [name] })
 }
 
 function agreedColumn({ name, found }: Matched): AgreedColumn {

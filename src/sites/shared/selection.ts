@@ -14,6 +14,8 @@ export const description = v.strictObject({
       ...column.entries,
       /** The column has no values, so its type is unknown. */
       isEmpty: v.optional(v.boolean()),
+      /** The unit or the currency sign that its numbers have in the file, unless a rule converts them. */
+      unit: v.optional(text(20)),
       /** Most of its cells are conversations. */
       isChat: v.optional(v.boolean()),
       /** Its categories or classes include those in the owner's rules, which may be rare. */

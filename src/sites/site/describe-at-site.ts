@@ -53,6 +53,7 @@ export function describeAtSite(request: RequestFor<'describe'>, { table, rules }
     name: column.name,
     ...(column.words && { words: wordsOf(column, most.categories) }),
     ...(column.date && { date: column.date }),
+    ...(column.unit && { unit: column.unit }),
     ...(declaredWords(column) && { isDeclared: true }),
     ...(hasConversations(column) && { isChat: true }),
     isEmpty: column.values.every(Number.isNaN),
@@ -87,7 +88,7 @@ export async function countAtSite(request: RequestFor<'count'>, task: Task, { tr
   if (request.tally) return await tallyAtSite(request, task)
   const { table, rules, note } = task
   const { rename, words, scale } = rules.tables[request.table]!
-  if (rename ?? words ?? scale)
+  if (rename ?? words ?? scale ?? table.columns.some(({ isAmount }) => isAmount))
     note(`the model will expect the names, words and units of the group (to use it on your rows, run tutti site convert ${request.table})`)
   for (const column of columnsAndTarget(request))
     for (const text of wordWarnings(table, column, column.name === request.target?.name)) note(`warning: ${text}`)

@@ -19,16 +19,22 @@ export interface TableSource {
   readonly read?: object
 }
 
+interface Reading {
+  readonly query?: string | undefined
+  readonly encoding?: string
+  readonly lenient?: boolean
+}
+
 /** The options of the reader for a table that is offered for the first time. */
-export const usualReading = { guessTypes: false }
+export const usualReading = { guessTypes: false, lenient: false }
 
 /** Reads all columns of a file as features. @throws {DataError} if they have no names, by which sites could match them */
 export const readTable = (source: TableSource, signal?: AbortSignal): Promise<Table> => withTable(source, signal, (table) => table)
 
 /** Reads a table, and from the same copy of its file the unchanged cells of some columns. */
 export function readCells(source: TableSource, needed: readonly string[], signal: AbortSignal) {
-  return withTable(source, signal, async (table, path) => {
-    const options = { ...rowOptions(source.read ?? {}), header: true, keepsEmpty: false }
+  return withTable(source, signal, async (table, path, lenient) => {
+    const options = { ...rowOptions(source.read ?? {}), header: true, keepsEmpty: false, lenient }
     const records: Record<string, unknown>[] = []
     for await (const record of cellRecords(path, options, { needed, signal })) records.push(record)
     return { table, records }
@@ -38,9 +44,9 @@ export function readCells(source: TableSource, needed: readonly string[], signal
 async function withTable<Result>(
   { file, read, ...source }: TableSource,
   signal: AbortSignal | undefined,
-  use: (table: Table, path: string) => Result | Promise<Result>,
+  use: (table: Table, path: string, lenient: boolean) => Result | Promise<Result>,
 ): Promise<Result> {
-  const { query = source.query, ...options }: { query?: string | undefined; encoding?: string } = read ?? {}
+  const { query = source.query, lenient = true, ...options }: Reading = read ?? {}
   requireQuery([file], query, 'query')
   using copy = remoteKind(file) && (await localCopy(file, { query, encoding: options.encoding, ...(signal && { signal }) }))
   const path = copy?.path ?? file
@@ -49,17 +55,10 @@ async function withTable<Result>(
   // A century that depends on the rows could differ between sites and between exports.
   const full = 'detect' in reader.options && reader.id !== 'numpy' && { detect: 'full', firstYear: usualFirstYear, findsMonths: false }
   const guessing = ['parquet', 'arrow'].includes(reader.id) && { guessTypes: true }
-  const table = tableOf(
-    await readFile(path, {
-      ...full,
-      ...('lenient' in reader.options && { lenient: true }),
-      ...guessing,
-      ...options,
-      target: 'none',
-    } as object),
-  )
+  const reading = { ...full, ...guessing, ...options, ...('lenient' in reader.options && { lenient }), target: 'none' }
+  const table = tableOf(await readFile(path, reading as object, { isForUser: true }))
   requireUsualCentury(table)
-  if (table.isNamed) return await use(table, path)
+  if (table.isNamed) return await use(table, path, lenient)
   throw new DataError(shownText(`sites: ${shownAddress(file)} has no header — expected the names of the columns in its first line`))
 }
 

@@ -54,6 +54,14 @@ it.each([undefined, usualReading])('reads dates by fixed rules with %o', async (
   await expect(siteWith(short, { read: { ...read, firstYear: 1930 } })).rejects.toThrow('born may need another century')
 })
 
+it('reads a new table as a fit does, and keeps the reading of stored rules', async () => {
+  const rows = upTo(40).map((row) => ({ weight: `${50 + row}kg`, cost: row }))
+  const withTotal = [...rows, { weight: '2780kg', cost: 780 }]
+  const site = await siteWith(withTotal, { read: usualReading })
+  expect([site.table.ids.length, described(site).columns[0]]).toEqual([40, { name: 'weight', unit: 'kg', isEmpty: false }])
+  expect((await siteWith(withTotal)).table.column('weight').words).toHaveLength(41)
+})
+
 describe('the dictionary', () => {
   const rows = [
     { DAYS: 730, sex: '1.0', ill: 'Ja', dose: 0.1 },

@@ -88,12 +88,13 @@ function keptOfRecords({ path, keep }: KeptPlan, context: ReadContext, windowRow
 
 async function* keptFields({ path, keep, options: given }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {
   const { header, delimiter, headerRow, encoding } = given
-  // The types of the other columns do not matter here, so no doubt about them may stop the reader.
-  const options = { target: 'none', lenient: true, categorical: keep, ...present({ header, delimiter, headerRow, encoding }) }
+  const select = (width: number, names: readonly string[] | undefined): number[] =>
+    keep.map((column) => columnIndex('--keep', column, width, names))
+  const options = { target: 'none', select, ...present({ header, delimiter, headerRow, encoding }) }
   const records = csvRecords(path, options, context, { keepsEmpty: true, forgetsTexts: true })
   for await (const block of records) {
     const { names, roles } = block.columns
-    const places = keep.map((column) => columnIndex('--keep', column, roles.length, names))
+    const places = select(roles.length, names)
     const textAt = (number: number): string => block.texts.at(number)
     yield Object.fromEntries(places.map((place) => [names?.[place] ?? `column${place}`, fieldCells(block, place, textAt)]))
   }

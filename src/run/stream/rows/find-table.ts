@@ -5,6 +5,7 @@ import type { CsvOptions } from '../../../data/readers/csv-options.ts'
 import { numberOf } from '../../../data/readers/number-text.ts'
 import { infinities, isTemporal } from '../../../data/readers/source-types.ts'
 import { columnIndex, declaredTypes, findColumns, missingLabels, missingWords, nameOfColumn } from '../../../data/readers/table-columns.ts'
+import { placeholderFault, placeholderIn } from '../../../data/placeholders.ts'
 import { fewRows, isRowId } from '../../../data/row-id.ts'
 import { DataError } from '../../../base/errors.ts'
 import { isSupervised, type StreamTask } from '../../../systems/streams/parts/block.ts'
@@ -144,6 +145,11 @@ export function findTable(source: string, given: Sample, choices: TableChoices):
   if (chosen === 'classification' && guess === 'regression')
     notes.push(`${nameOfColumn(names, field)} looks like values, but each different number is read as a class`)
   const target = field < 0 || chosen === 'clustering' ? undefined : columnOf(field, chosen !== 'regression')
+  for (const column of target && !options.missingValues ? [target, ...used] : used) {
+    if (column.words || column.date || declared.has(column.field)) continue
+    const value = placeholderIn(Float64Array.from(presentIn(column.field), (text) => numberOf(text, point)))
+    if (value !== undefined) throw placeholderFault(column.name, value, column === target)
+  }
   const withCodes = (column: StreamColumn): StreamColumn => {
     const hasMany = maxCategories === undefined && column.words && new Set(presentIn(column.field)).size > manyWords && !isText(column)
     return hasMany ? { ...column, codes: mostCategories } : column

@@ -8,6 +8,7 @@ import { derive } from './derived-features.ts'
 import { categoriesOf, sharedCode, type StreamColumn, type StreamTable, textOfCell } from './stream-table.ts'
 import { HiddenWords } from './hidden-words.ts'
 import { alikeFinder } from '../../../data/readers/alike-classes.ts'
+import { ColumnSum, hasTotals } from '../../../data/readers/total-rows.ts'
 import { isMarker } from '../../../data/readers/mixed-column.ts'
 
 /** Longer texts get no code of their own, and cannot be classes. */
@@ -17,6 +18,9 @@ const largest = 1e100
 
 /** With more classes, a new one is not compared with the others. */
 const fewClasses = 100
+
+/** These few columns show a row of totals, at little cost for each row. */
+const summedColumns = 4
 
 /** Further new columns get no note. */
 const mostNewColumns = 20
@@ -115,6 +119,9 @@ export class RowBatch {
   readonly #onBadRow: OnBadRow
   readonly #readers: readonly ColumnReader[]
   readonly #target: ColumnReader | undefined
+  /** The first columns of numbers, with −1 for the target, and their sums. */
+  readonly #summed: readonly number[]
+  readonly #sums: readonly ColumnSum[]
   #features = new Float64Array(0)
   #targets: number[] = []
   #numbers: number[] = []
@@ -130,6 +137,9 @@ export class RowBatch {
     this.#onBadRow = onBadRow
     this.#readers = table.features.map((column) => new ColumnReader(column, missingWords))
     this.#target = table.target && new ColumnReader(table.target, missingLabels)
+    const columns = [table.target, ...table.features]
+    this.#summed = columns.flatMap((column, at) => (column && !column.words && !column.date ? at - 1 : [])).slice(0, summedColumns)
+    this.#sums = this.#summed.map(() => new ColumnSum())
   }
 
   /** The number of rows that wait for the workers. */
@@ -203,6 +213,7 @@ export class RowBatch {
     }
     const target = this.#targetIn(cells)
     if (typeof target === 'string') return this.reject(line, target)
+    if (this.#isTotal(first, target)) return this.reject(line, 'the row has the sums of the rows above it')
     if (hasNewWords) this.#learnWords(cells, first)
     if (this.table.derived) this.#derive(cells, first)
     this.#targets.push(target)
@@ -220,6 +231,15 @@ export class RowBatch {
     this.#numbers = []
     this.#kept = []
     return taken
+  }
+
+  /** Whether the row that begins at `first` has the totals of the earlier ones. If not, it adds to them. */
+  #isTotal(first: number, target: number): boolean {
+    const row = this.#summed.map((j) => (j < 0 ? target : this.#features[first + j]!))
+    const sums = this.#sums
+    if (hasTotals(row, (value, at) => sums[at]!.isBelow(value) && sums[at]!.equals(value))) return true
+    for (let at = 0; at < row.length; at++) sums[at]!.add(row[at]!)
+    return false
   }
 
   #derive(cells: ArrayLike<unknown>, first: number): void {
