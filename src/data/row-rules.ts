@@ -26,6 +26,10 @@ export interface RowRules {
   readonly hidesRows: boolean
   /** Whether readers guess where a file is ambiguous, and leave totals, units and bounds as they are. */
   readonly isLenient: boolean
+  /** Whether the checks of the rows choose the default split. Otherwise it is random. */
+  readonly choosesSplit: boolean
+  /** Whether automatic preprocessing leaves out the columns that name files. */
+  readonly dropsPaths: boolean
   /** Whether a text encoder is read with only its basic settings. */
   readonly hasBasicEncoder: boolean
 }
@@ -45,5 +49,7 @@ export const usualRowRules: RowRules = {
   fitsOnSplits: true,
   hidesRows: true,
   isLenient: false,
+  choosesSplit: true,
+  dropsPaths: true,
   hasBasicEncoder: false,
 }

@@ -16,6 +16,7 @@ import type { Column, Table } from '../data/preprocessing/table.ts'
 import { needsExactText } from '../workflows/predict/column-needs.ts'
 import { formGroup, type LocalGroup, type SiteProcesses, startSites } from './local-group.ts'
 import { frequentWords } from './site/frequent-words.ts'
+import { usualSplit } from './site/split-rule.ts'
 import { columnAt, readTable, usualReading } from './site/read-table.ts'
 import { completeRules, type GivenRules } from './site/rules.ts'
 import { cellOf, csvOf } from './site/table-csv.ts'
@@ -56,7 +57,10 @@ export async function startDemo(options: DemoOptions): Promise<Demo> {
   const features = columns.filter(({ name }) => name !== options.target)
   const judged: Table = { ...whole, columns: features, read: (at, start, end) => features[at]!.values.subarray(start, end) }
   const parts = sites.map(({ rows }) => rows)
-  const offered = { ...tableRules(columns, usualColumns(judged, note), options), ...usualPerson(judged, parts, leastRows, note) }
+  const usual = tableRules(columns, usualColumns(judged, note), options)
+  const person = usualPerson(judged, parts, leastRows, note)
+  const withTarget = [...features, ...columns.filter(({ name }) => name === options.target)]
+  const offered = { ...usual, ...person, ...(person.person === undefined && usualSplit(withTarget, note)) }
   const root = mkdtempSync(join(tmpdir(), 'tutti-group-'))
   let running: SiteProcesses | undefined
   const remove = (): void => {

@@ -14,6 +14,8 @@ export const rulesOf050 = {
   fitsOnSplits: true,
   hidesRows: false,
   isLenient: true,
+  choosesSplit: false,
+  dropsPaths: false,
   hasBasicEncoder: false,
 }
 

@@ -111,7 +111,7 @@ const rows = {
   },
   split: {
     value: 'rule',
-    doc: 'rows to hold out for scoring: last:20% if they are ordered by time, by:COLUMN[:20%] for whole groups (default: random:20%)',
+    doc: 'rows to hold out for scoring: random, distinct (with their copies), by:COLUMN, last[:COLUMN], after:COLUMN=DATE, or two as in last:day,by:customer (default: auto:20%, which looks for groups, copies and times)',
     parse: String,
   },
   model: {

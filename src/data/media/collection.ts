@@ -30,6 +30,8 @@ export interface Example extends MediaFile {
   readonly frame?: { readonly width: number; readonly height: number }
   /** The cell of the column by which the rows are held out. */
   readonly group?: string
+  /** For a table: its other cells by their columns, in which the split looks for persons and times. */
+  readonly cells?: Readonly<Record<string, string>>
 }
 
 export interface Collection {

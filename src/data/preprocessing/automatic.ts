@@ -26,6 +26,7 @@ import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import type { Transformer } from './transformer.ts'
 import { withTexts } from '../splits/kept-texts.ts'
 import { hidesRowsOf } from './private-values.ts'
+import { fileColumns, filesAdvice } from './file-columns.ts'
 import { personColumns } from './persons.ts'
 import { usualRowRules } from '../row-rules.ts'
 import { DataError } from '../../base/errors.ts'
@@ -84,7 +85,8 @@ export function automaticPreparation(
   const judged = columnKinds(table)
   const hidesRows = hidesRowsOf(table, rules)
   const persons = hidesRows ? personColumns(table) : []
-  const skipped = [...(embedded?.columns ?? []), ...persons]
+  const paths = rules.dropsPaths ? fileColumns(table) : []
+  const skipped = [...(embedded?.columns ?? []), ...persons, ...paths]
   const places = (...kinds: ColumnKind[]): number[] =>
     judged.flatMap(({ kind }, at) => (kinds.includes(kind) && !skipped.includes(at) ? [at] : []))
   const isLean = takes === 'lean codes'
@@ -117,7 +119,12 @@ export function automaticPreparation(
     ...(takesTerms ? places('text').flatMap((at) => termSteps(table, at, many.length, encodings)) : []),
     ...embeddingSteps(takes, embedded),
   ]
-  if (persons.length > 0 && entries.every(([, , columns]) => (columns as readonly number[]).length === 0)) {
+  const isEmpty = entries.every(([, , columns]) => (columns as readonly number[]).length === 0)
+  if (isEmpty && paths.length > 0)
+    throw new DataError(
+      `data: ${table.columns[paths[0]].name} names files, and no other column is left — expected features (${filesAdvice})`,
+    )
+  if (isEmpty && persons.length > 0) {
     const { name } = table.columns[persons[0]]
     throw new DataError(
       `data: ${name} names persons, and no other column is left — expected features (to use it, list it in --categorical)`,

@@ -51,7 +51,7 @@ export function matchedTable(rows: TableRows | Table | ColumnBlock, like: Traine
 
 const isTable = (rows: TableRows | Table): rows is Table => typeof (rows as Partial<Table> | undefined)?.read === 'function'
 
-function tableOfBlock({ name, rows, columns, isNamed, dtype, byColumn }: ColumnBlock): Table {
+export function tableOfBlock({ name, rows, columns, isNamed, dtype, byColumn }: ColumnBlock): Table {
   const read: Table['read'] = (column, start, end, into = new Float64Array(end - start)) => {
     if (end - start === 1) into[0] = byColumn[column * rows + start]
     else into.set(byColumn.subarray(column * rows + start, column * rows + end))

@@ -1,5 +1,6 @@
-/** Finds the rows that the splits `last` and `by` hold out. */
+/** Finds the rows that a split by time or by groups holds out. */
 import { permutation } from '../../base/rng.ts'
+import { sumOf } from '../../base/sums.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { storedValues } from '../disk/blocks.ts'
 import { changeDataset } from '../make-dataset.ts'
@@ -44,16 +45,35 @@ export const countPassing: SplitTask<RowFilter, readonly [index: number, size: n
   start: (filter) => (split) => [split.index, passingRows(filter, split.rows.target, { start: 0, end: split.rows.rows }).size],
 }
 
+const keyed = (data: Dataset, by: Tensor<'float64'>): Dataset =>
+  changeDataset(data, { target: by, classes: undefined, categories: undefined })
+
+/** The number of rows of each group. */
+export function groupSizes(data: Dataset, by: Tensor<'float64'>): Map<number, number> {
+  const sizes = new Map<number, number>()
+  for (const some of overSplits(keyed(data, by), countGroups, undefined))
+    for (const [group, size] of some) sizes.set(group, (sizes.get(group) ?? 0) + size)
+  return sizes
+}
+
+/** Counts the rows that pass a filter of their groups or times. */
+export function countRows(data: Dataset, filter: RowFilter, by: Tensor<'float64'>): CountedFilter {
+  const passing = new Map(overSplits(keyed(data, by), countPassing, filter))
+  return { filter, by, sizes: Array.from(splitStarts(data.features).slice(1), (_, index) => passing.get(index) ?? 0) }
+}
+
 /** Draws whole groups with about `wanted` rows in total. Returns undefined if there is only one group. */
 export function groupRows(data: Dataset, by: Tensor<'float64'>, wanted: number, seed: number): CountedFilter | undefined {
-  const grouped = changeDataset(data, { target: by, classes: undefined, categories: undefined })
-  const sizes = new Map<number, number>()
-  for (const some of overSplits(grouped, countGroups, undefined))
-    for (const [group, size] of some) sizes.set(group, (sizes.get(group) ?? 0) + size)
-  if (sizes.size < 2) return undefined
-  const filter = { kind: 'groups', groups: Float64Array.from(drawGroups(sizes, wanted, seed)) } as const
-  const passing = new Map(overSplits(grouped, countPassing, filter))
-  return { filter, by, sizes: Array.from(splitStarts(data.features).slice(1), (_, index) => passing.get(index) ?? 0) }
+  const sizes = groupSizes(data, by)
+  return sizes.size < 2 ? undefined : countRows(data, { kind: 'groups', groups: Float64Array.from(drawGroups(sizes, wanted, seed)) }, by)
+}
+
+/** The groups whose later rows are scored: all new ones, and a random half of those that also have earlier rows. */
+export function scoredGroups(earlier: ReadonlyMap<number, number>, later: ReadonlyMap<number, number>, seed: number): number[] {
+  const groups = [...later.keys()]
+  const known = new Map([...later].filter(([group]) => earlier.has(group)))
+  const drawn = known.size < 2 ? [] : drawGroups(known, sumOf([...known.values()]) / 2, seed)
+  return [...groups.filter((group) => !known.has(group)), ...drawn]
 }
 
 /** At least one group is drawn, and at least one is left. */

@@ -6,10 +6,11 @@ import { RowSet } from '../disk/row-set.ts'
 import { remembered } from '../preprocessing/remembered.ts'
 import { countOf, type RowRange } from './row-numbers.ts'
 
-/** Plain data that selects a row by its number, and by its label or group. So each worker finds its selected rows alone. */
+/** Plain data that selects a row by its number, and by its label, group or time. So each worker finds its selected rows alone. */
 export type RowFilter =
   | { readonly kind: 'from'; readonly row: number }
   | { readonly kind: 'labelled' }
+  | { readonly kind: 'at least'; readonly value: number }
   | { readonly kind: 'groups'; readonly groups: Float64Array }
   | DrawnRows
   | ClassRanges
@@ -77,8 +78,9 @@ function markOthers(
   bits: Uint32Array,
 ): void {
   const groups = filter.kind === 'groups' ? setOf(filter.groups) : undefined
+  const least = filter.kind === 'at least' ? filter.value : 0
   for (let at = 0; at < labels.length; at++) {
-    const passes = filter.kind === 'from' ? first + at >= filter.row : groups ? groups.has(labels[at]) : labels[at] >= 0
+    const passes = filter.kind === 'from' ? first + at >= filter.row : groups ? groups.has(labels[at]) : labels[at] >= least
     if (passes) bits[at >> 5] |= 1 << (at & 31)
   }
 }

@@ -5,6 +5,7 @@ import { copiedRows } from '../disk/blocks.ts'
 import { cutRange, denseRows, emptyArray, lazyOf, type LazyRows, lazyTensor, rowLength, type TensorType } from '../disk/lazy-tensor.ts'
 import type { Recipe } from '../disk/recipe.ts'
 import { sparseFeatures, withoutZeros } from '../sparse.ts'
+import { keyOfNumber, scrambled } from './fold-plan.ts'
 import type { RowRange } from './row-numbers.ts'
 import { rangeAround, selectedRows, type Selection } from './selected-rows.ts'
 
@@ -12,6 +13,7 @@ type View = Selection | { readonly kind: 'without zeros'; readonly scale: number
 
 /**
  * - `columns` keeps the listed columns.
+ * - `hash` gives 16 bits that depend on all listed columns. So a list of all its values stays short.
  * - `lookup` replaces each code that is in the table, and multiplies it by the value of the other tensor.
  * - `rescale` subtracts one number from all values, and divides them by another.
  * - `standardise` normalises the rows, and rescales each column with its own numbers.
@@ -19,6 +21,7 @@ type View = Selection | { readonly kind: 'without zeros'; readonly scale: number
  */
 type Mapping =
   | { readonly kind: 'columns'; readonly columns: readonly number[] }
+  | { readonly kind: 'hash'; readonly columns: readonly number[] }
   | { readonly kind: 'lookup'; readonly table: readonly number[] }
   | { readonly kind: 'rescale'; readonly centre: number; readonly divisor: number }
   | ({ readonly kind: 'standardise'; readonly centres: readonly number[]; readonly divisors: readonly number[] } & Dataset['normalize'])
@@ -82,6 +85,9 @@ function mapRows(view: Mapping, block: Tensor, others: NumericArray | undefined,
   if (view.kind === 'columns') {
     const { columns } = view
     for (let at = 0, to = 0; at < values.length; at += width) for (let j = 0; j < columns.length; j++) into[to++] = values[at + columns[j]]
+  } else if (view.kind === 'hash') {
+    for (let at = 0, to = 0; at < values.length; at += width)
+      into[to++] = view.columns.reduce((hash, column) => scrambled(hash ^ keyOfNumber(values[at + column]), 1), 0) >>> 16
   } else if (view.kind === 'lookup') {
     for (let at = 0; at < values.length; at++) into[at] = (view.table[values[at]] ?? values[at]) * (others ? others[at] : 1)
   } else if (view.kind === 'rescale') {

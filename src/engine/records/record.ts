@@ -254,6 +254,8 @@ export interface RunSummary {
   /** The score that a classical workload gave the model, or the reason why it gave none. */
   readonly score?: Score
   readonly whyUnscored?: string
+  /** For a network that has learned the classes or values of the user's data. */
+  readonly judgement?: RunJudgement
   /** In a comparison: the cores that other programs left idle, as the lower of two samples before and after the run. */
   readonly idleCores?: number
   /** In the suite: the time of a fixed computation before or after the run, divided by its time at the start. */
@@ -275,6 +277,15 @@ export interface RunSummary {
   readonly device?: DeviceSummary
   /** The checkpoint from which `--resume` continues. */
   readonly checkpoint?: string
+}
+
+/** How a network compares with the simplest baseline on held-out rows. */
+export interface RunJudgement {
+  /** The notation of the rule that held them out, and why tutti has chosen it. */
+  readonly split: { readonly rule: string; readonly reason?: string }
+  readonly verdict: { readonly code: string; readonly headline: string; readonly text: string }
+  /** The classes that it never predicted correctly. */
+  readonly unfound?: readonly string[]
 }
 
 /** A worker that failed, and whose rank a new worker took. */

@@ -1,14 +1,14 @@
 /** The rows and the folds on which a search compares its models. */
 import { permutation, u } from '../../base/rng.ts'
-import type { Dataset, Tensor } from '../../data/dataset.ts'
+import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
-import { take, takeOf } from '../../data/rows/take.ts'
+import { take } from '../../data/rows/take.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
-import { type Fold, GroupKFold } from '../model-selection/folds.ts'
-import { type HeldOut, holdOut } from '../model-selection/hold-out.ts'
+import type { Fold } from '../model-selection/folds.ts'
+import type { HeldOut } from '../model-selection/hold-out.ts'
+import { foldsBy } from '../model-selection/rule-folds.ts'
 import { pick } from '../model-selection/rows.ts'
-import { evenRows, evenSample, evenWeights } from '../trust/sample.ts'
+import { evenSample, evenWeights } from '../trust/sample.ts'
 import type { SearchBudget } from './search-budget.ts'
 
 /** The search uses a random sample of a table with more rows or values than this. */
@@ -34,24 +34,12 @@ export function searchRows(parts: HeldOut, budget: SearchBudget, isLarge: boolea
 function foldsOfSample({ train, rule, weights }: HeldOut, seed: number): SearchRows {
   const size = Math.floor(mostRows(train))
   const data = evenSample(train, size)
-  const ofAll = foldRuleOf(train)
-  const keys = typeof ofAll === 'function' && groupsAt(ofAll, evenRows(train.rows, size))
-  setFoldRule(data, keys ? () => keys : ofAll)
-  const folds = (): readonly Fold[] =>
-    keys
-      ? new GroupKFold({ nSplits: Math.min(5, Math.max(2, new Set(keys).size)) }).split(data, undefined, keys)
-      : holdOut(data, { split: rule.kind, test: 0, seed }).folds()
+  const folds = (): readonly Fold[] => foldsBy(rule, data, seed)
   return {
     data,
     folds: foldsOf({ train: data, all: data, rule, folds }, seed),
     weights: weights && evenWeights(weights.forFit.train, size),
   }
-}
-
-/** All missing values form one group. */
-function groupsAt(rule: (() => ArrayLike<unknown>) & { readonly tensor?: Tensor | undefined }, numbers: Int32Array): Float64Array {
-  const groups = rule.tensor ? takeOf(rule.tensor, numbers).values : pick(rule() as ArrayLike<number>, numbers)
-  return Float64Array.from(groups, (group) => (Number.isNaN(group) ? Number.POSITIVE_INFINITY : group))
 }
 
 function sampleOfFolds(parts: HeldOut, seed: number): SearchRows {
@@ -74,7 +62,7 @@ function foldsOf({ train, rule, folds }: HeldOut, seed: number): readonly Fold[]
   const first = rule.kind === 'last' ? folds().toReversed() : folds()
   if (train.rows > 10_000) return first.slice(0, 3)
   const repeats = rule.kind === 'random' && train.rows < 600 ? [1] : []
-  return [...first, ...repeats.flatMap((repeat) => holdOut(train, { test: 0, seed: seed + repeat }).folds())]
+  return [...first, ...repeats.flatMap((repeat) => foldsBy(rule, train, seed + repeat))]
 }
 
 function limitedFolds(all: readonly Fold[], { maxFolds, maxTestRows = Number.POSITIVE_INFINITY }: SearchBudget, seed: number): Fold[] {

@@ -59,7 +59,11 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   const { rows, width, classes, data, seed, options, input } = site
   if (data.targets.length === 0) throw new DataError('automl-autofit: the rows have no target — expected classes or values to predict')
   const task = classes > 0 ? 'classes' : 'values'
-  const { folds = holdOut(siteRows(site), { test: 0, seed }).folds(), estimators = defaultEstimators(task), fixed = {} } = input
+  const {
+    folds = holdOut(siteRows(site), { split: 'random', test: 0, seed }).folds(),
+    estimators = defaultEstimators(task),
+    fixed = {},
+  } = input
   const { columns = { numbers: upTo(width), codes: [], fewCodes: [], unscaled: [] }, metric = shownMetrics[task][0] } = input
   const [workers, refitWorkers] = firstWorkers(site)
   const { positive, preparation, weights, isEager, large, isPositive = false, hidesRows = false } = input

@@ -12,7 +12,7 @@ import { type Member, MetaEstimator } from '../meta-estimator.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import { warn } from '../../base/warn.ts'
 import { unseenClasses } from '../model-selection/fold-classes.ts'
-import { type Fold, KFold } from '../model-selection/folds.ts'
+import { type Fold, GroupKFold, KFold } from '../model-selection/folds.ts'
 import type { GroupedFitOptions } from '../model-selection/groups.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { ask, fitMember, type Method } from './members.ts'
@@ -61,6 +61,7 @@ function splitRows(who: string, cv: Splitting, data: Dataset, groups: GroupedFit
     if (typeof cv.split === 'function') return cv.split(data, data.target!.values, groups)
     throw new ConfigError(`${who}: cv has no method split — expected ${splitting.expected} (saved files do not keep a splitter)`)
   }
+  if (groups) return new GroupKFold({ nSplits: cv }).split(data, undefined, groups)
   const byClass = data.classes && [...rowsBy<number>(data.target!.values).values()]
   const most = byClass ? byClass.reduce((largest, { length }) => Math.max(largest, length), 0) : data.rows
   if (most < cv)

@@ -13,7 +13,7 @@ import { afterRows, type FitOptions } from '../estimator.ts'
 import { requireLength, type Target, withTargetInMemory } from '../matrix.ts'
 import type { RawRows } from '../pipeline.ts'
 import type { Label } from '../../data/metrics/labels.ts'
-import { type Fold, type FoldMaker, KFold, StratifiedKFold } from './folds.ts'
+import { type Fold, type FoldMaker, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
 import { type FoldRun, type FoldScore, scoreFolds } from './score-folds.ts'
 import { type AnyModel, type Scoring, scorersOf, warnOfFrequentPositive, warnOfUnweighted } from './scoring.ts'
 import { lastStep } from '../ensemble/members.ts'
@@ -136,13 +136,13 @@ export function foldsOf(who: string, { model, x, y, scorers, how }: FoldRequest,
   if (isClassifier && y === undefined && !(isDataset(x) && x.classes))
     throw new ConfigError(`${who}: the rows have no classes — expected classes as y, one per row`)
   if (y) requireLength(who, y, rows)
-  const splitter = splitterOf(who, isClassifier, cv)
+  const splitter = splitterOf(who, isClassifier, groups && typeof cv !== 'object' ? new GroupKFold({ nSplits: cv ?? 5 }) : cv)
   if (weights) {
     requireWeights(who, weights, rows)
     warnOfUnweighted(scorers)
   }
-  const folds = splitter.split(x, y, groups)
   checkGroups(who, groups, rows, [{ owner: who, cv }, ...splittersIn(model)])
+  const folds = splitter.split(x, y, groups)
   if (!folds.every((fold) => hasWeight(fold, weights)))
     warn(`${who}: sampleWeight is 0 for all test rows of a fold, so that fold has no score (remove these rows, or shuffle the folds)`)
   if (isClassifier) {

@@ -1,6 +1,5 @@
 /** Passes the groups and weights of rows on to the models inside other models. */
 import { ConfigError } from '../../base/errors.ts'
-import { warn } from '../../base/warn.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import type { FitOptions } from '../estimator.ts'
 import { isModel } from '../registry.ts'
@@ -31,9 +30,9 @@ export function splittersIn(model: unknown): Splitter[] {
   return [...('cv' in options ? [{ owner: kind.name, cv: options.cv }] : []), ...splittersIn(Object.values(options))]
 }
 
-/** A splitter of the user is assumed to read the groups. */
+/** A number of folds follows the groups, and a splitter of the user is assumed to. */
 const readsGroups = ({ cv }: Pick<Splitter, 'cv'>): boolean =>
-  typeof cv === 'object' && ![KFold, StratifiedKFold, TimeSeriesSplit].some((Kind) => cv?.constructor === Kind)
+  ![KFold, StratifiedKFold, TimeSeriesSplit].some((Kind) => cv?.constructor === Kind)
 
 /** Whether the `fit` of a model needs the groups. */
 export const usesGroups = (model: object): boolean => splittersIn(model).some(readsGroups)
@@ -45,14 +44,15 @@ export function splitLike<Rows extends object>(x: Rows, cv: unknown, groups: Gro
   return setFoldRule((isDataset(x) ? changeDataset(x, {}) : Array.isArray(x) ? x.slice() : { ...x }) as Rows, rule)
 }
 
-/** Warns about each splitter that ignores the groups. @throws {ConfigError} if the groups are used, but do not match the rows */
+/** @throws {ConfigError} if a splitter would ignore the groups, or if they do not match the rows */
 export function checkGroups(who: string, groups: GroupedFitOptions['groups'], rows: number, splitters: readonly Splitter[]): void {
   if (!groups) return
   if (splitters.length === 0) throw new ConfigError(`${who}: groups cannot be used — expected a member with the option cv (leave it out)`)
-  if (groups.length !== rows && splitters.some(readsGroups))
-    throw new ConfigError(`${who}: invalid groups — expected ${rows} values, one per row, got ${groups.length}`)
-  for (const { owner } of splitters.filter((each) => !readsGroups(each)))
-    warn(`${owner}: cv ignores groups, so a group can be in both the training and the test rows of a fold (pass cv: new GroupKFold())`)
+  if (groups.length !== rows) throw new ConfigError(`${who}: invalid groups — expected ${rows} values, one per row, got ${groups.length}`)
+  const { owner } = splitters.find((each) => !readsGroups(each)) ?? {}
+  if (owner === undefined) return
+  const what = `${owner}: cv ignores groups, so a group would be in both the training and the test rows of a fold`
+  throw new ConfigError(`${what} — expected a number of folds, or new GroupKFold() (change cv, or leave out groups)`)
 }
 
 /** The options for fitting `model` on some rows (default: all). They have the weights of these rows, and their groups if it needs them. */

@@ -1,27 +1,32 @@
-import type { Dataset, Tensor } from '../../data/dataset.ts'
-import { faultText, listed } from '../../base/text/fault-text.ts'
-import { changeDataset } from '../../data/make-dataset.ts'
-import { widthOf } from '../../data/sparse.ts'
-import { split } from '../../data/rows/split.ts'
-import { withoutColumn } from '../../data/rows/without-column.ts'
-import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { nearestName } from '../../base/nearest-name.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
-import { type Fold, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
-import { parseSplit, type SplitRule } from './split-rule.ts'
-import { TimeSeriesSplit } from './time-series-split.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { personColumns } from '../../data/preprocessing/persons.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
+import { classCounts, hasClassPerRow } from '../../data/rows/class-counts.ts'
 import { setFoldRule } from '../../data/rows/fold-rule.ts'
-import { copiedRows } from '../../data/disk/blocks.ts'
-import { classCounts } from '../../data/rows/class-counts.ts'
-import { groupRows, lastRows } from '../../data/rows/held-out-rows.ts'
-import { passingRows } from '../../data/rows/row-filter.ts'
+import { countRows, groupRows, groupSizes, lastRows, scoredGroups } from '../../data/rows/held-out-rows.ts'
 import { type CountedFilter, selectRows } from '../../data/rows/select-rows.ts'
+import { split } from '../../data/rows/split.ts'
+import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import { columnOf } from '../../data/rows/views.ts'
+import { withoutColumn } from '../../data/rows/without-column.ts'
+import { chooseSplit } from '../trust/choose-split.ts'
+import { rowsAtHand } from '../trust/sample.ts'
+import type { Fold } from './folds.ts'
+import { placeOf } from './place-of.ts'
+import { foldsBy } from './rule-folds.ts'
+import { copyKeys, groupsIn, startOfLatest, timeOf, timesIn, valuesOf, withGroups } from './split-keys.ts'
+import { isAutomatic, parseSplit, type SplitRule, splitText } from './split-rule.ts'
 
 /** Options of {@link holdOut}. */
 export interface HoldOutOptions {
-  /** `random:20%`, `last:20%`, `by:customer` or `by:customer:30%` (default: the dataset's own test rows, or else `random`). */
+  /**
+   * `auto`, `random`, `distinct`, `by:customer`, `last`, `last:day`, `after:day=2024-11-01` or `last:day,by:customer`, each with an optional
+   * share such as `:30%` (default: the dataset's own test rows, or else `auto`).
+   */
   readonly split?: string | undefined
   /** Fraction of the rows to hold out if `split` has no percentage, from 0 to 0.9 (default: 0.2). */
   readonly test?: number | undefined
@@ -29,7 +34,7 @@ export interface HoldOutOptions {
   readonly seed?: number | undefined
 }
 
-/** The parts of a dataset. None of them contains the column of a `by` split. */
+/** The parts of a dataset. None of them contains a column that the option `split` names with `by`. */
 export interface HeldOut {
   readonly rule: SplitRule
   /** The rows for the final fit. This is the same object as `train` if no rows were taken out of the dataset. */
@@ -61,95 +66,101 @@ export interface PartWeights extends OfParts<Float64Array> {
 const fewestRows = 5
 
 /**
- * Holds out rows for scoring. `random` keeps the class proportions, `last` takes the end of the dataset, and `by` takes whole groups.
+ * Holds out rows for scoring. By default, it looks for groups, copies and times, and keeps related rows on one side.
  * @throws {ConfigError} for an invalid split, an unknown column, or a column with only one group
+ * @throws {DataError} if the rows have two kinds of groups that no split can both keep apart
  */
 export function holdOut(data: Dataset, options: HoldOutOptions = {}): HeldOut {
   requireOptions('holdOut', options, { split: kinds.text, test: kinds.notNegative, seed: kinds.wholeNumber })
   const { seed = 1 } = options
-  const rule = parseSplit(options.split, options.test)
-  // Only labelled rows can be scored, so the share refers to them. Groups are drawn with all their rows.
-  const rows = data.rows - (rule.kind !== 'by' && hasUnlabelled(data) ? classCounts(data).unlabelled : 0)
-  const isWhole = rule.share === 0 || rows < fewestRows
-  const testRows = Math.min(rows - 1, Math.max(1, Math.round(rule.share * rows)))
-  if (rule.kind === 'by') {
-    const column = placeOf(data, rule.column, 'split')
-    const groups = columnOf(data.features, column)
-    return { rule, ...holdOutGroups(withoutColumn(data, column), groups, rule.column, isWhole ? 0 : testRows, seed) }
-  }
-  if (rule.kind === 'last') {
-    const all = setFoldRule(changeDataset(data, {}), 'time')
-    const parts = isWhole ? { train: all } : partsOf(all, lastRows(data, testRows))
-    const { train } = parts
-    return {
-      rule,
-      all,
-      ...parts,
-      folds: (nSplits = 5) => new TimeSeriesSplit({ nSplits: atMost(nSplits, train.rows - 1) }).split(train),
-    }
-  }
-  const stratify = data.classes !== undefined && data.target?.shape.length === 1
-  const hasOwn = options.split === undefined && data.test !== undefined
-  const [train, test] = isWhole
-    ? [data]
-    : hasOwn
-      ? [data, data.test]
-      : split(data.test ? changeDataset(data, { test: undefined }) : data, { test: testRows, stratify, seed })
-  const folds = (nSplits = 5): readonly Fold[] => {
-    // The largest class has at least the mean size.
-    const most = stratify ? Math.ceil(train.rows / data.classes.length) : train.rows
-    return new (stratify ? StratifiedKFold : KFold)({ nSplits: atMost(nSplits, most), shuffle: true, seed }).split(train)
-  }
-  return { rule, all: data, train, ...(test && { test }), folds }
+  const asked = parseSplit(options.split, options.test)
+  if (options.split !== undefined || !data.test)
+    return divide(data, isAutomatic(options.split) ? chooseSplit(data, asked.share) : asked, seed)
+  const test = heldOutCount(data, asked) > 0 && { test: data.test }
+  return { rule: asked, all: data, train: data, ...test, folds: (nSplits) => foldsBy(asked, data, seed, nSplits) }
 }
 
-const atMost = (nSplits: number, most: number): number => Math.min(nSplits, Math.max(2, most))
-
-function partsOf(data: Dataset, chosen: CountedFilter): { readonly train: Dataset; readonly test: Dataset } {
-  const partOf = selectRows(data, chosen)
-  const test = labelledRows(changeDataset(partOf('passing'), { name: `${data.name} test`, test: undefined }))
-  return { train: changeDataset(partOf('rest'), { test }), test }
+/** Holds out rows by a rule. */
+export function divide(data: Dataset, rule: SplitRule, seed: number): HeldOut {
+  return divideMarked(marked(data, rule), rule, heldOutCount(data, rule), seed)
 }
 
-/** @param data - Gets a fold rule, so it must not be the user's own object @param tensor - The group of each row */
-export function holdOutGroups(
-  data: Dataset,
-  tensor: Tensor<'float64'>,
-  name: string,
-  testRows: number,
-  seed: number,
-): Omit<HeldOut, 'rule'> {
-  const range = { start: 0, end: data.rows }
-  // All missing values form one group.
-  const readGroups = (): Float64Array => copiedRows(tensor, range).values.map((group) => (Number.isNaN(group) ? Infinity : group))
-  const all = setFoldRule(data, Object.assign(readGroups, { tensor }))
-  const chosen = testRows > 0 && groupRows(all, tensor, testRows, seed)
-  if (chosen === undefined)
-    throw new ConfigError(faultText(`split: column ${name} has only one value`, 'at least 2 groups', 1, 'name another column'))
-  const parts = chosen ? partsOf(all, chosen) : { train: all }
-  const folds = (nSplits = 5): readonly Fold[] => {
-    const groups = readGroups()
-    const numbers = chosen && passingRows(chosen.filter, tensor, range).complement(data.rows).numbers()
-    const own = numbers ? Float64Array.from(numbers, (row) => groups[row]) : groups
-    return new GroupKFold({ nSplits: atMost(nSplits, new Set(own).size) }).split(parts.train, undefined, own)
+/** Like {@link divide}, for rows that are marked with their groups, and so need no column of them. */
+export function divideMarked(all: Dataset, rule: SplitRule, count: number, seed: number): HeldOut {
+  const parts = count === 0 ? { train: all } : heldOutParts(all, rule, count, seed)
+  return { rule, all, ...parts, folds: (nSplits) => foldsBy(rule, parts.train, seed, nSplits) }
+}
+
+/** Only labelled rows can be scored, so the share refers to them. Groups are drawn with all their rows. */
+export function heldOutCount(data: Dataset, { kind, share }: SplitRule): number {
+  const rows = data.rows - (kind !== 'by' && kind !== 'distinct' && hasUnlabelled(data) ? classCounts(data).unlabelled : 0)
+  return share === 0 || rows < fewestRows ? 0 : Math.min(rows - 1, Math.max(1, Math.round(share * rows)))
+}
+
+/** Marks the rows, so that cross-fitted encoders follow the rule. */
+function marked(data: Dataset, rule: SplitRule): Dataset {
+  if (rule.kind === 'random') return data
+  const own = changeDataset(data, { test: undefined })
+  if (rule.kind === 'distinct') return withGroups(own, copyKeys(data))
+  if (rule.column === undefined) return setFoldRule(own, rule.kind === 'last' && isInOrder(data, rule.time) ? 'time' : undefined)
+  const at = placeOf(data, rule.column, 'split')
+  if (rule.reason === undefined) return withGroups(withoutColumn(own, at), columnOf(data.features, at))
+  // New rows may belong to known groups, such as shops, after all. So the model may still learn those, unless they are persons.
+  return personColumns(tableOf(data)).includes(at) ? withGroups(own, columnOf(data.features, at)) : setFoldRule(own, undefined)
+}
+
+function isInOrder(data: Dataset, time: string | undefined): boolean {
+  return time === undefined || valuesOf(timesIn(rowsAtHand(data), time)).every((value, row, all) => !(value < all[row - 1]))
+}
+
+type Parts = Readonly<Record<'train' | 'test', Dataset>>
+
+function heldOutParts(all: Dataset, rule: SplitRule, count: number, seed: number): Parts {
+  if (rule.kind === 'random') {
+    const [train, test] = split(all.test ? changeDataset(all, { test: undefined }) : all, {
+      test: count,
+      stratify: hasClassPerRow(all),
+      seed,
+    })
+    return { train, test }
   }
-  return { all, ...parts, folds }
+  if (rule.kind !== 'last') return asHeldOut(all, sidesOf(all, wholeGroups(all, rule, count, seed)))
+  const inTime = sidesOf(all, rule.time === undefined ? lastRows(all, count) : latestRows(all, rule.time, rule))
+  const parts = asHeldOut(all, rule.column === undefined ? inTime : withNewGroups(inTime, rule, seed))
+  if (parts.train.rows > 0 && parts.test.rows > 0) return parts
+  const got = `no ${parts.test.rows === 0 ? 'later' : 'earlier'} ones`
+  throw new ConfigError(
+    faultText(`split: ${splitText(rule)} does not divide ${all.name}`, 'rows on both sides', got, 'choose another split'),
+  )
 }
 
-/** Finds a feature column by its name. In a file without a header, the name is its number in the file, from 0. */
-export function placeOf(data: Dataset, name: string, option: 'split' | 'weight' | 'within'): number {
-  const [kind, given] = option === 'split' ? ['by', `by:${name}`] : ['the option', name]
-  const content = { split: 'groups', weight: 'weights', within: 'queries' }[option]
-  const width = widthOf(data)
-  if (data.features.shape.length !== 2 || width < 2)
-    throw new ConfigError(
-      `${option}: ${kind} does not apply to ${data.name} — expected a table with a column of ${content} and at least one other feature`,
-    )
-  const names = data.featureNames ?? (data.columnNumbers ?? Array.from({ length: width }, (_, at) => at)).map(String)
-  const at = names.findIndex((each) => each.normalize() === name.normalize())
-  if (at >= 0) return at
-  const nearest = nearestName(name, names)
-  const what = name === data.targetName ? `${option}: ${name} is the target` : `${option}: unknown column '${name}'`
-  const fix = nearest === undefined || name === data.targetName ? `name the column of the ${content}` : `did you mean ${nearest}?`
-  throw new ConfigError(faultText(what, `one of ${listed(names)}`, given, fix))
+function sidesOf(data: Dataset, heldOut: CountedFilter): Parts {
+  const partOf = selectRows(data, heldOut)
+  return { test: partOf('passing'), train: partOf('rest') }
+}
+
+function asHeldOut({ name }: Dataset, sides: Parts): Parts {
+  const test = labelledRows(changeDataset(sides.test, { name: `${name} test`, test: undefined }))
+  return { train: changeDataset(sides.train, { test }), test }
+}
+
+function wholeGroups(all: Dataset, rule: SplitRule, count: number, seed: number): CountedFilter {
+  const chosen = groupRows(all, groupsIn(all, rule)!, count, seed)
+  if (chosen) return chosen
+  const what = rule.column === undefined ? `all rows of ${all.name} are equal` : `column ${rule.column} has only one value`
+  throw new ConfigError(faultText(`split: ${what}`, 'at least 2 groups', 1, 'name another column'))
+}
+
+function latestRows(all: Dataset, time: string, { after, share }: { readonly after?: string | undefined; readonly share: number }) {
+  const start =
+    after === undefined ? startOfLatest(valuesOf(timesIn(labelledRows(rowsAtHand(all)), time)), share) : timeOf(after, all, time)
+  return countRows(all, { kind: 'at least', value: start ?? Infinity }, timesIn(all, time))
+}
+
+/** A group with earlier and later rows gives only one of the two. Its other rows return in the final fit. */
+function withNewGroups({ train, test }: Parts, rule: SplitRule, seed: number): Parts {
+  const [earlier, later] = [train, test].map((rows) => groupSizes(rows, groupsIn(rows, rule)!))
+  const filter = { kind: 'groups', groups: Float64Array.from(scoredGroups(earlier, later, seed)) } as const
+  const partOf = (rows: Dataset) => selectRows(rows, countRows(rows, filter, groupsIn(rows, rule)!))
+  return { train: partOf(train)('rest'), test: partOf(test)('passing') }
 }

@@ -5,6 +5,7 @@ import { namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { Pipeline } from '../pipeline.ts'
+import { fileColumns, filesAdvice } from '../../data/preprocessing/file-columns.ts'
 import { personColumns } from '../../data/preprocessing/persons.ts'
 
 /** How a fit has used one column of the user's table. */
@@ -29,6 +30,7 @@ export function columnUses(
     const { words } = table.columns[at]
     if (used?.has(at) !== false) return { column: nameOf(name), use: kind !== 'id' ? kind : words ? 'text' : 'number' }
     const flag = `${words ? '--categorical' : '--numeric'} ${shellWord(String(train.columnNumbers?.[at] ?? name))}`
+    if (fileColumns(table).includes(at)) return dropped(nameOf(name), `it names files; ${filesAdvice}`)
     const identifies = kind === 'id' ? reason : personColumns(table).includes(at) && 'it identifies persons'
     return dropped(nameOf(name), identifies ? `${identifies}; to use it, add ${flag}` : (reason ?? 'this model does not use it'))
   })
@@ -36,7 +38,7 @@ export function columnUses(
     ...features,
     ...[source?.options['ignore'] ?? []].flat().map((column) => dropped(column, 'it is listed in --ignore')),
     ...assumed.filter(({ kind }) => kind === 'index').map(({ column }) => dropped(`column ${column}`, 'it only numbers the rows')),
-    ...(rule.kind === 'by' ? [dropped(rule.column, `it has ${groups}`)] : []),
+    ...(rule.column !== undefined && rule.reason === undefined ? [dropped(rule.column, `it has ${groups}`)] : []),
     ...(weights ? [dropped(weights.column, 'it has the weights of --weight')] : []),
   ]
 }

@@ -3,11 +3,12 @@ import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { take } from '../../data/rows/take.ts'
 import { permutation } from '../../base/rng.ts'
-import { evenSample, rowsAtHand } from './sample.ts'
+import { evenRows, evenSample, rowsAtHand } from './sample.ts'
 import type { Warning } from './warning.ts'
 import { formatShare } from '../../base/text/format.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
-import { upTo } from '../../base/up-to.ts'
+import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { hashOfText } from '../../data/readers/splits/unique-texts.ts'
 
@@ -16,6 +17,10 @@ const [sampledRows, mostValues] = [1000, 2 ** 24]
 const [smallestShare, fewestCopies] = [0.1, 5]
 /** Columns with few values often give equal rows, so copies must be this many times as frequent as in shuffled columns. */
 const aboveChance = 3
+/** From this share of the rows on, copies decide the split. */
+export const splitShare = 0.02
+/** A row with more copies is rather a frequent case, which new rows will have, too. */
+const mostRepeats = 12
 const shuffleStream = 44
 
 const number = new Float64Array(1)
@@ -80,40 +85,61 @@ function headHashes({ features, rows }: Dataset, columns: readonly number[], ord
   return heads
 }
 
-/** Marks the wanted hashes that occur in a split, with one bit for each. */
-export const findCopies: SplitTask<Wanted, Uint8Array> = {
+/** Counts how often each wanted hash occurs in a split, up to 255. */
+export const findCopies: SplitTask<Wanted, Uint8ClampedArray> = {
   module: import.meta.url,
   name: 'findCopies',
   start({ columns, hashes: wanted, heads }) {
     const mayMatch = new Uint8Array(2 ** 18)
     for (const hash of heads) mayMatch[hash >>> 14] = 1
     return ({ rows }) => {
-      const unseen = new Set(wanted)
+      const counts = new Map(Array.from(wanted, (hash) => [hash, 0]))
       for (const each of datasetBlocks(rows)) {
         const block = comparable(each.block)
         const own = headHashes(block, columns)
-        for (let row = 0; row < own.length; row++) if (mayMatch[own[row] >>> 14]) unseen.delete(hashOf(block, row, columns))
+        for (let row = 0; row < own.length; row++) {
+          if (!mayMatch[own[row] >>> 14]) continue
+          const hash = hashOf(block, row, columns)
+          if (counts.has(hash)) counts.set(hash, counts.get(hash)! + 1)
+        }
       }
-      const bits = new Uint8Array(Math.ceil(wanted.length / 8))
-      for (let at = 0; at < wanted.length; at++) if (!unseen.has(wanted[at])) bits[at >> 3] |= 1 << (at & 7)
-      return bits
+      return Uint8ClampedArray.from(wanted, (hash) => counts.get(hash)!)
     }
   },
 }
 
-/** @param columns - The positions of the features to compare */
-export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
-  const some = comparable(evenSample(rowsAtHand(test), sampledRows))
+/** How often each row of a sample occurs among the first rows of a table: as it is, and after shuffling each column. */
+function occurrences(table: Dataset, sample: Dataset, columns: readonly number[]) {
+  const some = comparable(sample)
   const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
   const realAndShuffled = (hash: typeof hashes) => Int32Array.of(...hash(some, columns), ...hash(some, columns, orders))
   const wanted = { columns, hashes: realAndShuffled(hashes), heads: realAndShuffled(headHashes) }
-  const compared = Math.min(train.rows, Math.ceil(mostValues / widthOf(train)))
+  const compared = Math.min(table.rows, Math.ceil(mostValues / widthOf(table)))
   // With `missingValues`, the selection would need a pass to count them.
-  const first = compared < train.rows ? take(changeDataset(train, { missingValues: undefined }), compared) : train
-  const bits = [...overSplits(first, findCopies, wanted)].reduce((a, b) => a.map((byte, at) => byte | b[at]))
-  const isFound = (at: number): boolean => (bits[at >> 3] & (1 << (at & 7))) !== 0
-  const [copies, byChance] = [0, some.rows].map((start) => upTo(some.rows).filter((row) => isFound(start + row)).length)
-  return { rows: some.rows, copies, byChance, skippedTrain: train.rows - compared, skippedTest: test.rows - some.rows }
+  const first = compared < table.rows ? take(changeDataset(table, { missingValues: undefined }), compared) : table
+  const counts = [...overSplits(first, findCopies, wanted)].reduce((a, b) => a.map((count, at) => count + b[at]))
+  return { real: [...counts.subarray(0, some.rows)], byChance: counts.subarray(some.rows).filter(Boolean).length, compared }
+}
+
+/** @param columns - The positions of the features to compare */
+export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
+  const { real, byChance, compared } = occurrences(train, evenSample(rowsAtHand(test), sampledRows), columns)
+  const rows = real.length
+  return { rows, copies: real.filter(Boolean).length, byChance, skippedTrain: train.rows - compared, skippedTest: test.rows - rows }
+}
+
+/** The share of the rows of a table that have a copy. It is 0 if they are few, or if new rows would repeat the known ones just as often. */
+export function shareOfCopies(data: Dataset, columns: readonly number[]): number {
+  const withoutTarget = (rows: Dataset): Dataset => changeDataset(rows, { target: undefined, classes: undefined })
+  const atHand = rowsAtHand(data)
+  const { real, byChance, compared } = occurrences(withoutTarget(data), withoutTarget(evenSample(atHand, sampledRows)), columns)
+  const [numbers, places] = [evenRows(data.rows, atHand.rows), evenRows(atHand.rows, sampledRows)]
+  const others = real.map((count, row) => count - Number(numbers[places[row]] < compared))
+  const copies = others.filter((count) => count > 0 && count <= mostRepeats).length
+  // Shuffling changes nothing in a single column, but sentences are not equal by chance.
+  const hasSentences = columnKinds(tableOf(data)).some(({ kind }) => kind === 'text')
+  const least = Math.max(fewestCopies, splitShare * real.length, hasSentences ? 0 : aboveChance * byChance)
+  return copies >= least && 2 * copies > others.filter((count) => count > 0).length ? copies / real.length : 0
 }
 
 /** Warns if many held-out rows are copies of training rows. @param means - The option that keeps related rows together */
@@ -126,5 +152,5 @@ export function warningsOfCopies({ rows, copies, byChance, skippedTrain, skipped
 
 /** {@link warningsOfCopies} for one table. */
 export function duplicateWarnings(train: Dataset, test: Dataset, columns: readonly number[]): Warning[] {
-  return columns.length === 0 ? [] : warningsOfCopies(countCopies(train, test, columns), '--split by:COLUMN')
+  return columns.length === 0 ? [] : warningsOfCopies(countCopies(train, test, columns), '--split distinct')
 }

@@ -4,9 +4,8 @@ import type { Pipeline } from '../pipeline.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
-import { fileNameWarnings } from './file-names.ts'
 import { formatPercent } from '../../base/text/format.ts'
-import { mainScore, type Scores } from './held-out-scores.ts'
+import { independentRows, mainScore, type Scores } from './held-out-scores.ts'
 import { leakWarnings } from './leaks.ts'
 import { profileOf } from './profile.ts'
 import { rareClassWarnings } from './rare-classes.ts'
@@ -16,7 +15,7 @@ import { sizeText } from './verdict.ts'
 import type { Warning } from './warning.ts'
 import { extremeValueWarnings } from './extreme-values.ts'
 import { countValues } from './column-passes.ts'
-import { scoreRows } from './score-splits.ts'
+import { scoreHeldOut } from './score-splits.ts'
 
 /** The best of many models beats the baseline a little even on noise, so it must be better by this many standard deviations of the folds. */
 const deviations = 1
@@ -46,13 +45,14 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
   const { columns, target } = sampleColumns(hasUnlabelled(all) ? labelledRows(all) : all)
   const found = target ? leakWarnings(all, columns, target) : []
   // If the held-out rows already have new values in a column, memorising it does not raise the score.
-  const isHeldOut = ({ column }: Warning): boolean => columns.some(({ at, label }) => label === column && isUnseen(parts, at))
-  const leaks = [...fileNameWarnings(all), ...found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))]
+  // With `distinct`, equal values come from copies.
+  const isHeldOut = ({ column }: Warning): boolean =>
+    rule.kind === 'distinct' || columns.some(({ at, label }) => label === column && isUnseen(parts, at))
+  const leaks = found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))
   const noSignal = search ? noSignalWarnings(search) : []
   const extremes = extremeValueWarnings(all)
   if (!test) return [...leaks, ...extremes, ...noSignal]
-  const { tables = parts, column: weight } = parts.weights ?? {}
-  const scores = known ?? (await scoreRows(model, tables.test!, tables.train, { weight })).scores
+  const scores = known ?? (await scoreHeldOut(model, parts)).scores
   const places = columns.map(({ at }) => at)
   return [
     ...leaks,
@@ -60,7 +60,7 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
     ...(search ? scoreGapWarnings(scores, search) : []),
     // If the dataset came with test rows, they may well be later than all others.
     ...(train === all ? [] : timeOrderWarnings(columns, rule)),
-    ...duplicateWarnings(train, test, places),
+    ...(rule.hasFewCopies ? [] : duplicateWarnings(train, test, places)),
     // Rows or groups that were drawn at random cannot differ systematically from the others.
     ...(rule.kind !== 'last' && train !== all ? [] : new DriftCheck(profileOf(train)).add(test).warnings('held-out')),
     ...(scores.task === 'classes' ? rareClassWarnings(train, scores, model.estimator_, search) : []),
@@ -73,7 +73,7 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
 export function fewRowsWarnings(scores: Scores, fix = 'add rows, or hold out more of them'): Warning[] {
   // The verdict on a score with noise has its interval already.
   if (scores.noise) return []
-  const rows = scores.persons ?? scores.rows
+  const rows = independentRows(scores)
   const [low, high] = scores.interval
   if (rows >= fewRows.ifWide || (rows >= fewRows.always && !(high - low > widestInterval))) return []
   const { name, shown } = mainMetrics[scores.task]

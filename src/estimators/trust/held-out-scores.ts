@@ -15,6 +15,8 @@ interface Scored {
   readonly lead: number
   /** The number of persons, if some have several of the rows. `interval` and `lead` allow for that. */
   readonly persons?: number | undefined
+  /** If rows of one group or period are alike: the number of independent rows that they are worth. `interval` and `lead` allow for that. */
+  readonly worth?: number
   /**
    * Present if the accuracy has the noise of differential privacy, with this standard deviation. `interval` and `lead` include it.
    * The lists `cells`, `support` and `hits` are then rough estimates.
@@ -103,6 +105,9 @@ export const usualOfSums = ({ classes }: Targets, sums: readonly number[]): numb
 
 /** The best constant prediction: the position of the most frequent class, or the mean. */
 export const usualTarget = (rows: Targets, weights?: ArrayLike<number>): number => usualOfSums(rows, targetSums(rows, weights))
+
+/** The number of independent observations behind a score. */
+export const independentRows = ({ rows, persons, worth }: Scores): number => worth ?? persons ?? rows
 
 /** The accuracy or R². */
 export const mainScore = (scores: Scores): number => (scores.task === 'classes' ? scores.accuracy : scores.r2)

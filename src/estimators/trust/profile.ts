@@ -7,6 +7,7 @@ import { type ColumnInfo, tableOf } from '../../data/preprocessing/table.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { type SampledColumn, sampleColumns } from './sample.ts'
+import type { SeenRows } from './seen-rows.ts'
 import { columnRanges } from './column-ranges.ts'
 import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
@@ -47,6 +48,8 @@ export interface Profile {
   readonly testRows?: number | undefined
   /** The column that weighted the rows. */
   readonly weight?: string | undefined
+  /** Shows `tutti evaluate` whether a file has many of the training rows. */
+  readonly seen?: SeenRows | undefined
   /** Notes for all predictions, whatever their rows. */
   readonly notes?: readonly Warning[]
   /** Whether it has the exact values of single rows. */

@@ -36,8 +36,10 @@ export const evenValues = (values: ArrayLike<number>, most: number): Float64Arra
   Float64Array.from(evenRows(values.length, most), (row) => values[row])
 
 /** Copies the rows of {@link evenRows} into memory, in their order. */
-export function evenSample(data: Dataset, most: number): Dataset {
-  const rows = evenRows(data.rows, most)
+export const evenSample = (data: Dataset, most: number): Dataset => sampleAt(data, evenRows(data.rows, most))
+
+/** Copies some rows into memory. */
+export function sampleAt(data: Dataset, rows: Int32Array): Dataset {
   return withGroupsOf(
     data,
     rows,

@@ -16,6 +16,9 @@ import {
   type WeightedRows,
 } from './held-out-scores.ts'
 import { joinSamples, type PredictedSample, predictSample, sampleKeeper, sampleSize } from './predicted-sample.ts'
+import { labelledRows } from '../../data/rows/unlabelled.ts'
+import type { HeldOut } from '../model-selection/hold-out.ts'
+import { baselineRows, withDependence } from './dependence.ts'
 import { quotaOf } from './sample.ts'
 import { isSent, receivedModel, type SentModel, sentModel } from './sent-model.ts'
 
@@ -86,6 +89,15 @@ export async function scoreRows(
     if (sample) samples.push(sample)
   }
   return { scores: tally.scores(), sample: isSampled ? joinSamples(samples) : undefined }
+}
+
+/** Scores a pipeline on the held-out rows, or else on its training rows. The uncertainty allows for their groups and periods. */
+export async function scoreHeldOut(model: Pipeline, parts: Omit<HeldOut, 'folds'>, isSampled = false): ReturnType<typeof scoreRows> {
+  const { tables = parts, column: weight } = parts.weights ?? {}
+  const { train, test } = tables
+  const rows = test ?? labelledRows(train)
+  const { scores, sample } = await scoreRows(model, rows, test ? baselineRows(parts.rule, train, test) : train, { weight, isSampled })
+  return { scores: test ? withDependence(scores, parts.rule, train, test) : scores, sample }
 }
 
 export const countInSplit: ItemTask<SentModel, Split, Map<number, number>> = {

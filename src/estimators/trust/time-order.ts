@@ -1,22 +1,22 @@
 import type { SplitRule } from '../model-selection/split-rule.ts'
+import { periodOf } from '../model-selection/split-keys.ts'
 import type { Column } from '../../data/preprocessing/table.ts'
+import { shellWord } from '../../base/text/shell-word.ts'
 import { word } from '../../base/rng.ts'
 import type { SampledColumn } from './sample.ts'
 import type { Warning } from './warning.ts'
 
-const timeName = /(^|[^a-z])(date|datetime|time|timestamp|ts|year|yr|quarter|month|week|day|period|created|updated)($|[^a-z])/
-/** Periods that the readers keep as text, such as 2024-03, 2024-Q1 or 2024W07. */
-const period = /^(?:19|20)\d\d[-/ ]?[QW]?\d\d?$/i
+const timeName =
+  /(^|[^a-z])(date|datetime|time|timestamp|ts|year|yr|quarter|month|week|day|period|created|updated)($|[^a-z])|^(t|step|tick)$/
 /** Of the pairs of rows with different times, at least this fraction must be in the same order. */
 const orderedShare = 0.97
 const fewestPairs = 15
 const pairStream = 43
 
 /** The values of a column as points in time, or undefined if neither its name nor its values suggest that it has any. */
-function timesOf({ name, words, date, values }: Column): Float64Array | undefined {
+export function timesOf({ name, words, date, values }: Column): Float64Array | undefined {
   if (words) {
-    if (!words.every((text) => period.test(text))) return undefined
-    return values.map((code) => 100 * Number(words[code]?.slice(0, 4)) + Number(words[code]?.slice(4).replace(/^\D+/, '')))
+    return words.every((text) => periodOf(text) > 0) ? values.map((code) => periodOf(words[code] ?? '')) : undefined
   }
   const areAll = (fits: (value: number) => boolean): boolean => values.every((value) => Number.isNaN(value) || fits(value))
   const isTime =
@@ -44,12 +44,15 @@ export function timeDirection(column: Column): number {
 }
 
 /** Warns if the rows are ordered by time, unless the latest rows are held out. */
-export function timeOrderWarnings(columns: readonly SampledColumn[], { kind }: SplitRule): Warning[] {
+export function timeOrderWarnings(columns: readonly SampledColumn[], rule: SplitRule): Warning[] {
+  const { kind } = rule
+  // The checks leave out the time if it says nothing about other groups.
+  if (rule.reason !== undefined || (rule.kind === 'last' && rule.time !== undefined)) return []
   const directions = columns.map(timeDirection)
   const [rising, falling] = [1, -1].map((direction) => columns.find((_, at) => directions[at] === direction))
   const ordered = rising ?? falling
   if (!ordered || (rising && kind === 'last')) return []
-  const fix = rising ? 'use --split last:20%' : 'sort the oldest rows first and use --split last:20%'
+  const fix = `use --split ${shellWord(`last:${ordered.key}`)}`
   return [timeOrderWarning(ordered.label, rising !== undefined, kind, fix)]
 }
 

@@ -2,7 +2,7 @@ import { counted, formatNumber, formatPercent, formatShare } from '../../base/te
 import { rocAucScore } from '../../data/metrics/ranking.ts'
 import { shortened } from '../../base/charts/svg.ts'
 import { intervalText } from '../../engine/records/run-score.ts'
-import type { ClassScores, Scores } from './held-out-scores.ts'
+import { type ClassScores, independentRows, type Scores } from './held-out-scores.ts'
 import type { PredictedSample } from './predicted-sample.ts'
 import type { Warning } from './warning.ts'
 
@@ -35,7 +35,10 @@ const doubts: readonly Warning['code'][] = ['leak', 'groups', 'time-order', 'dup
 export const untested = (text: string): Verdict => ({ code: 'untested', headline: headlines.untested, text })
 
 /** The number of independent observations behind a score: `205 rows` or `32 persons`. */
-export const sizeText = ({ rows, persons }: Scores): string => (persons === undefined ? counted(rows, 'row') : counted(persons, 'person'))
+export function sizeText({ rows, persons, worth }: Scores): string {
+  if (worth !== undefined) return `${counted(rows, 'related row')}, worth about ${counted(Math.round(worth), 'independent one')}`
+  return persons === undefined ? counted(rows, 'row') : counted(persons, 'person')
+}
 
 const doubtText = (warnings: readonly Warning[]): string =>
   warnings.some(({ code }) => doubts.includes(code)) ? ' The score may be too good: see the warnings.' : ''
@@ -61,7 +64,7 @@ export function verdictByLead(
 /** Compares a model with the baseline, on rows that it has not seen. */
 export function verdictOf(scores: Scores, sample: PredictedSample, warnings: readonly Warning[]): Verdict {
   const { lead, noise } = scores
-  const size = scores.persons ?? scores.rows
+  const size = independentRows(scores)
   const { text, own, baseline } = comparison(scores)
   if (size < fewestRows) return untested(`${text} A score on ${sizeText(scores)} says little.`)
   if (baseline === 0 && !noise) return untested(`${text} All scored rows have the same target.`)
@@ -109,7 +112,7 @@ export function rankingOf(scores: ClassScores, sample: PredictedSample): { area:
     const own = Array.from(isUsual, (label, row) => (label === side ? (weights?.[row] ?? 1) : 0))
     variance += own.reduce((sum, weight) => sum + (areCounts ? weight : weight ** 2), 0) / own.reduce((a, b) => a + b, 0) ** 2 / 12
   }
-  if (scores.persons) variance *= scores.rows / scores.persons
+  variance *= scores.rows / independentRows(scores)
   if (at < 0 || Number.isNaN(variance) || !ranks.every(Number.isFinite)) return { area: 0.5, lead: 0 }
   const area = rocAucScore(isUsual, ranks, { sampleWeight: weights })
   return { area, lead: (area - 0.5) / Math.sqrt(variance) }

@@ -123,6 +123,10 @@ export async function runAndScore(
     await using scoredModel = choice.device === 'gpu' ? watchValues(model) : model
     scored = await workload.scoreModel(scoredModel, dataset.test!, finished)
   }
+  if (workload.kind === 'deep' && workload.judge && trained && summary.status === 'done') {
+    await using copy = new TrainedModel(trained.model, trained.values, trained.table)
+    scored = { ...scored, ...present({ judgement: await workload.judge(copy, await scoringDevice(config)) }) }
+  }
   const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
   return { record: rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out), model: trained }
 }

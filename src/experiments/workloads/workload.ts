@@ -51,6 +51,8 @@ export interface DeepWorkload extends WorkloadBase {
   /** The number of evaluations in a run (default: 10 to 40, depending on its length). */
   readonly evaluations?: number
   readonly scoreModel?: ScoreModel
+  /** Compares the finished network, which takes raw rows, with a baseline. */
+  readonly judge?: (model: TrainedModel, choice: DeviceChoice) => Promise<RunSummary['judgement']>
 }
 
 /** Computes the scores of a finished network that are too slow for each evaluation. They become fields of the summary. */

@@ -2,6 +2,7 @@ import { withListeners } from '../../base/callbacks.ts'
 import type { ErrorJSON } from '../../base/errors.ts'
 import { giveBackMemory } from '../../base/memory/machine.ts'
 import { present } from '../../base/present.ts'
+import { formatNumber } from '../../base/text/format.ts'
 import { warn } from '../../base/warn.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { type Job, userFilesOf } from '../../engine/job/job.ts'
@@ -45,7 +46,8 @@ export async function runJob<Plan extends JobPlan>(
     const { plan, isInterrupted } = attempts
     // The limit also holds for the work after the run, such as scoring.
     if (plan.described.spread.memory !== undefined) giveBackMemory()
-    const diverged = divergence(ended)
+    const diverged =
+      divergence(ended) ?? (plan.job.kind === 'train' && !isInterrupted && !ended.error ? explosion(recorder.losses) : undefined)
     const models = modelsOf?.(ended.results, (diverged ?? ended.error) !== undefined, plan) ?? {}
     const error = ended.error && attempts.withAdvice(ended.error)
     if (error && !isInterrupted) recorder.add({ type: 'lost', error })
@@ -61,6 +63,21 @@ function divergence({ results }: Launched): ErrorJSON | undefined {
   const step = Math.min(...steps)
   const message = `train: the loss is NaN or infinite at step ${step} — expected a finite number (lower the learning rate, or set gradClipNorm)`
   return { code: 'DIVERGED', message, details: { step } }
+}
+
+/** The loss has exploded if it ends this many times above its start, and above this number. */
+const explodedFactor = 20
+/** A single batch may have an extreme target, so the least of this many last losses counts. */
+const lastLosses = 5
+
+/** A loss can stay finite although the model is ruined. */
+function explosion(losses: readonly { readonly step: number; readonly loss: number }[]): ErrorJSON | undefined {
+  const [first, ...others] = losses.filter(({ loss }) => Number.isFinite(loss))
+  const last = Math.min(...others.slice(-lastLosses).map(({ loss }) => loss))
+  if (others.length === 0 || last <= explodedFactor * Math.max(1, Math.abs(first!.loss))) return undefined
+  const what = `train: the loss has grown from ${formatNumber(first!.loss)} to ${formatNumber(last)}`
+  const message = `${what} — expected it to fall (lower the learning rate, or set gradClipNorm)`
+  return { code: 'DIVERGED', message, details: { step: others.at(-1)!.step } }
 }
 
 /** A run may resume after the user has repaired its environment or its system, but its two parts are then not one experiment. */

@@ -149,6 +149,11 @@ export class RunRecorder {
     return record
   }
 
+  /** The reported losses, in the order of their steps. */
+  get losses(): Extract<MetricRow, { kind: 'step' }>[] {
+    return inOrder(this.#metrics).filter((row) => row.kind === 'step')
+  }
+
   [Symbol.dispose](): void {
     this.#newRows.flush()
     this.lock?.[Symbol.dispose]()

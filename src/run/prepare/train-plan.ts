@@ -47,7 +47,7 @@ import { defaultPartition, networkRows } from './job-rows.ts'
 import { defaultLoss, preprocessWithLoss } from './objective.ts'
 import type { PreparedSpec } from './preprocess.ts'
 import { resumedOptions } from '../resumed-options.ts'
-import { warnOfUnshiftedLabels } from './unshifted-labels.ts'
+import { requireShiftedLabels } from './unshifted-labels.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 
 /** The assumed speed of a worker on `virtual`, in floating-point operations per second. It only drives the simulated clock. */
@@ -122,8 +122,8 @@ export function prepareModelAndRows(given: TrainSpec): ModelAndRows & { readonly
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
   if (!table.origin || model.stateDict?.tensors) for (const text of stateDictWarnings(model, table.preparation !== undefined)) warn(text)
   if (model.stateDict?.lossWarning) warn(model.stateDict.lossWarning)
-  // The loss of a file may shift the labels itself.
-  if (model.stateDict && (spec.loss !== 'model' || typeof given.loss === 'function')) warnOfUnshiftedLabels(model, data)
+  // The loss of a file or of the user may shift the labels itself.
+  if (spec.loss !== 'model') requireShiftedLabels(model, data)
   const rows = [data, validation, data.test].filter((set) => set !== undefined)
   return { spec, model, whole: whole ?? model, data, table, rows, ...(spec.model instanceof TrainedModel && { given: spec.model.values }) }
 }

@@ -1,5 +1,5 @@
 import { upTo } from '../../base/up-to.ts'
-import { warn } from '../../base/warn.ts'
+import { DataError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 import { take } from '../../data/rows/take.ts'
@@ -11,13 +11,15 @@ import { tokenRanges } from '../../nn/token-range.ts'
 const sampleRows = 64
 
 /**
- * Warns if each label is the token at its own position. transformers expects that, because it shifts the labels inside its loss. Without that
- * loss, the model would learn to copy its input.
+ * transformers expects each label to be the token at its own position, because it shifts the labels inside its loss. Without that loss,
+ * the model would learn to copy its input.
+ * @throws {DataError} for such labels
  */
-export function warnOfUnshiftedLabels(model: Model, data: Dataset): void {
+export function requireShiftedLabels(model: Model, data: Dataset): void {
   if (data.target?.dtype !== 'int32' || rowLength(data.target) < 2) return
   const [steps, width] = [rowLength(data.target), rowLength(data.features)]
-  const inputs = namedInputs(model)
+  const named = namedInputs(model)
+  const inputs = named.length > 0 ? named : [{ name: Object.keys(model.inputs)[0]!, shape: [width], start: 0 }]
   // An encoder may well read the labels.
   const ofDecoder = inputs.filter(({ name }) => name === 'decoder_input_ids')
   const candidates = (ofDecoder.length > 0 ? ofDecoder : inputs).filter(({ shape }) => shape.length === 1 && shape[0] === steps)
@@ -29,7 +31,7 @@ export function warnOfUnshiftedLabels(model: Model, data: Dataset): void {
     scored.every((at) => labels[at] === tokens[Math.floor(at / steps) * width + start + (at % steps)]),
   )
   if (copied && scored.some((at) => labels[at]! > 1))
-    warn(
-      `the labels equal the input ${copied.name}, and tutti does not shift them, so the model learns to copy its input (for a causal language model, make each label the next token, and the last one -100)`,
+    throw new DataError(
+      `train: the labels equal the input ${copied.name}, so the model would learn to copy it — expected the next token as each label, and -100 as the last one (shift them, or write your own loss)`,
     )
 }

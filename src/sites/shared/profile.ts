@@ -61,7 +61,7 @@ export function findingsOfTotals(totals: readonly Summed[]): Findings {
 }
 
 const personFix = 'If new rows will be about other persons, each owner must name the column of the persons in the rule person.'
-const timeFix = 'let the owners offer later rows as another table, and use tutti evaluate --group'
+const timeFix = 'each owner must add "split": "last:COLUMN" to the rules of its table'
 
 /** The warnings of `tutti fit`, with fixes that work between sites. */
 export function warningsOfFindings(
@@ -75,5 +75,5 @@ export function warningsOfFindings(
     warnings.push({ code: 'groups', message: groupsMessage("value in a column of an owner's file", goal, personFix) })
   const ordered = times.findIndex(({ sites, rising, falling }) => rising + falling > sites / 2)
   if (ordered >= 0) warnings.push(timeOrderWarning(columns[ordered]!.name, times[ordered]!.rising > 0, 'random', timeFix))
-  return [...warnings, ...copies.flatMap((counts) => warningsOfCopies(counts, 'the rule person'))]
+  return [...warnings, ...copies.flatMap((counts) => warningsOfCopies(counts, 'the rule person or split'))]
 }

@@ -12,7 +12,8 @@ import { KeyPair } from '../../engine/privacy/ciphers.ts'
 import { asText, digestOf, type Member, newToken, parseInvitation, requireName } from '../link/identity.ts'
 import { makePrivateFolder, writeSecrets } from '../link/private-files.ts'
 import { Line } from './line.ts'
-import { readTable, type TableSource, usualReading } from './read-table.ts'
+import { usualSplit } from './split-rule.ts'
+import { columnAt, readTable, type TableSource, usualReading } from './read-table.ts'
 import { completeRules, type GivenRules, readRules, rulesPath, writeRules } from './rules.ts'
 import { aborted } from './serve-site.ts'
 import { hasSite, readSite, siteFolder, writeSite } from './site-folder.ts'
@@ -65,7 +66,9 @@ async function usualRules(table: string, source: TableSource, leastRows: number,
   const file = await readTable({ ...source, read: usualReading })
   const columns = usualColumns(file, note)
   note(shownText(`${table} has ${file.rows} rows, and offers the columns ${columns.join(', ')}`))
-  return { columns, read: usualReading, ...usualPerson(file, [upTo(file.rows)], leastRows, note) }
+  const person = usualPerson(file, [upTo(file.rows)], leastRows, note)
+  const all = person.person === undefined ? file.columns.map((_, at) => columnAt(file, at)) : []
+  return { columns, read: usualReading, ...person, ...usualSplit(all, note) }
 }
 
 /** Waits until the coordinator has admitted the site. @throws if the invitation is refused */

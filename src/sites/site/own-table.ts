@@ -19,6 +19,8 @@ import { firstIds } from './first-ids.ts'
 import { centuryWarnings, readTable } from './read-table.ts'
 import { personHashes, rowIds } from './row-hashes.ts'
 import { Refusal, refuseUnless, type TableRules } from './rules.ts'
+import { type SiteSplit, splitOf } from './split-rule.ts'
+import { startOfLatest } from '../../estimators/model-selection/split-keys.ts'
 import { likelyPerson, personAdvice } from './usual-columns.ts'
 
 /** The rows of a request, by their numbers in the file. */
@@ -54,6 +56,7 @@ export class OwnTable {
   /** The positions of the offered columns in the file. */
   readonly #places: readonly number[]
   #firstIds: Uint32Array | undefined
+  readonly #split: SiteSplit
 
   static versionOf(rules: TableRules): string {
     // An address or a pattern of several files has no such facts, so it is read again for each request.
@@ -90,6 +93,7 @@ export class OwnTable {
     }))
     this.ids = rowIds(file)
     this.persons = person && personHashes(person)
+    this.#split = person ? {} : splitOf(rules, file, dictionary)
     const warnings = [...dictionary.warnings, ...personWarnings(file, person), ...centuryWarnings(this.columns)]
     this.warnings = warnings.map((text) => shownText(`warning: ${text}`))
   }
@@ -107,6 +111,11 @@ export class OwnTable {
     return persons && Uint32Array.from(rows, (row) => persons[row]!)
   }
 
+  /** Whether the latest rows are held out. */
+  get isByTime(): boolean {
+    return this.#split.times !== undefined
+  }
+
   /** Without the rule `person`, each row counts as one. */
   countPersons(rows: ArrayLike<number>): number {
     return this.persons ? new Set(this.personsOf(rows)).size : rows.length
@@ -119,8 +128,8 @@ export class OwnTable {
 
   /** All that decides the values of these rows, for the hash of a checkpoint. Without rules that change them, the ids suffice. */
   contents(rows: Int32Array): (string | Uint8Array)[] {
-    const { person, rename, words, scale } = this.#rules
-    const isPlain = !(person ?? rename ?? words ?? scale) && !this.#firstIds?.some((id, row) => id !== this.ids[row])
+    const { person, split, rename, words, scale } = this.#rules
+    const isPlain = !(person ?? split ?? rename ?? words ?? scale) && !this.#firstIds?.some((id, row) => id !== this.ids[row])
     return isPlain ? [bytesOf(this.ids)] : [bytesOf(this.ids), bytesOf(rows), JSON.stringify([person, rename, words, scale])]
   }
 
@@ -139,7 +148,10 @@ export class OwnTable {
     const ids = this.persons ?? recalled ?? this.ids
     const salt = crc32(site)
     const lots = epsilon === undefined ? ids.map((id) => word(id, 2, salt, 0)) : encrypted(ids, secret)
-    const isHeldOut = (row: number): boolean => lots[row]! % 10 < heldOut
+    const { firsts, times } = this.#split
+    // The start of the latest rows depends on all rows, which differential privacy does not allow.
+    const start = times && epsilon === undefined && heldOut > 0 ? startOfLatest(times, heldOut / 10) : undefined
+    const isHeldOut = (row: number): boolean => (start === undefined ? lots[firsts?.[row] ?? row]! % 10 < heldOut : times![row]! >= start)
     return { train: usable.filter((row) => !isHeldOut(row)), test: usable.filter(isHeldOut) }
   }
 

@@ -11,15 +11,23 @@ export function cellHashes({ words, values }: Column): Uint32Array {
   return bits.map((ofNumber, row) => (Number.isNaN(values[row]) ? 1 : (ofWords?.[values[row]!] ?? ofNumber)))
 }
 
-/** Combines the hashes of the cells of each row. Equal rows are numbered, so that their hashes differ. */
-export function rowHashes<Key>(rows: number, columns: readonly Key[], cellsOf: (column: Key) => Uint32Array): Uint32Array {
+function combined<Key>(rows: number, columns: readonly Key[], cellsOf: (column: Key) => Uint32Array): Uint32Array {
   const hashes = new Uint32Array(rows)
   for (const column of columns) {
     const cells = cellsOf(column)
     for (let row = 0; row < rows; row++) hashes[row] = word(hashes[row]!, 0, cells[row]!, 0)
   }
+  return hashes
+}
+
+/** Equal rows have equal hashes. */
+export const equalRowHashes = (file: Table): Uint32Array =>
+  combined(file.rows, [...file.columns.keys()], (at) => cellHashes(columnAt(file, at)))
+
+/** Combines the hashes of the cells of each row. Equal rows are numbered, so that their hashes differ. */
+export function rowHashes<Key>(rows: number, columns: readonly Key[], cellsOf: (column: Key) => Uint32Array): Uint32Array {
   const seen = new Map<number, number>()
-  return hashes.map((hash) => word(hash, 1, seen.set(hash, (seen.get(hash) ?? 0) + 1).get(hash)!, 0))
+  return combined(rows, columns, cellsOf).map((hash) => word(hash, 1, seen.set(hash, (seen.get(hash) ?? 0) + 1).get(hash)!, 0))
 }
 
 /** They depend neither on the order of the columns, nor on which of them are offered. */

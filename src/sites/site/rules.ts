@@ -35,6 +35,8 @@ const table = v.strictObject({
   columns: list(label, most.columns),
   /** The column that names the person of each row. It never leaves. */
   person: v.optional(label),
+  /** Which rows are held out without the rule `person`: `distinct`, or `last:COLUMN` (default: random ones). */
+  split: v.optional(v.pipe(label, v.regex(/^(random|distinct|last:.+)$/s))),
   /** The name that the group has for a column of the file. */
   rename: v.optional(byName(v.pipe(label, v.nonEmpty()))),
   /** By column: the word or number that the group has for one in the file. Null is a missing value. */
@@ -51,6 +53,7 @@ const table = v.strictObject({
 const examples: Readonly<Record<string, string>> = {
   file: '"/data/patients.csv"',
   person: '"patient_id"',
+  split: '"distinct" or "last:day"',
   rename: '{ "AGE_YEARS": "age" }',
   words: '{ "sex": { "1": "male", "9": null } }',
   scale: '{ "age": 0.00274, "fever": { "factor": 1.8, "offset": 32 } }',

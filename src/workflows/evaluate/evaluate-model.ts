@@ -1,5 +1,4 @@
 import { basename } from 'node:path'
-import { shellWord } from '../../base/text/shell-word.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { requireWritable } from '../../base/files/replace-file.ts'
 import { shownText } from '../../base/text/fault-text.ts'
@@ -18,9 +17,10 @@ import { showJob } from '../predict/show-job.ts'
 import { openPretrained } from '../read/pretrained-model.ts'
 import { deviceOf } from '../../nn/device-choice.ts'
 import { requireFitsModel } from '../../nn/inference/answerer.ts'
-import type { Caller } from '../caller.ts'
+import type { Caller, Reporter } from '../caller.ts'
 import { asErrorOf } from '../flags.ts'
-import { usualBatchSize } from '../predict/file-reading.ts'
+import { headerOf } from '../predict/kept-columns.ts'
+import { rowOptions, usualBatchSize } from '../predict/file-reading.ts'
 
 /** The workflow of `tutti evaluate` and `evaluateFile`. */
 export function evaluateModel(from: string, file: string, flags: EvaluateFlags, caller: Caller): Promise<Evaluation> {
@@ -57,13 +57,12 @@ async function evaluateAny(from: string, file: string, flags: EvaluateFlags, cal
   const profile = readProfile(source)
   const targetName = model.target ?? profile?.table?.target
   const asked = { network: flags.device === 'gpu' || model.inputs.kind === 'texts' ? deviceOf(flags) : { batchSize: usualBatchSize } }
+  const weight = await weightColumn(file, flags, profile?.weight, output)
   using stop = caller.interrupts()
   const scored = await showJob(opened, asked, { command: 'evaluate', flags, output, stop }, async (job) => {
     clock.enter('read')
-    const truth = await readTruth(job, file, { ...model, target: targetName }, flags, (text) => output.note(shownText(text)))
+    const truth = await readTruth(job, file, { ...model, target: targetName }, { ...flags, weight }, (text) => output.note(shownText(text)))
     noteRowsRead(file, truth.sums.rows, output)
-    if (typeof profile?.weight === 'string' && flags.weight === undefined)
-      output.note(shownText(`the fit had weights, but these scores count all rows equally (add --weight ${shellWord(profile.weight)})`))
     requireWritable(report)
     clock.enter('score')
     return await scoreFile(job, truth)
@@ -72,11 +71,21 @@ async function evaluateAny(from: string, file: string, flags: EvaluateFlags, cal
   stop.signal.throwIfAborted()
   clock.enter('importances')
   const findings = await judgeFile(scored, scored.job.askedOfDriver, output)
-  const [{ rows }, { name: target, sums }, { weight }] = [findings.scores, scored.truth, flags]
+  const { rows } = findings.scores
+  const { name: target, sums } = scored.truth
   const skippedRows = sums.rows - rows
   const weighted = weight === undefined ? '' : `, weighted by ${weight}`
   const skipped = skippedRows > 0 ? ` This leaves out ${counted(skippedRows, 'row')} without a target.` : ''
   const origin = `The model ${basename(from)} was scored on ${counted(rows, 'row')} of ${basename(file)}${weighted}.${skipped}`
   const frame = { title: `Predicting ${target} in ${basename(file)}`, target, origin, meanOf: 'these rows', showsRows: flags.saveRows }
   return evaluationOf(findings, frame, { model: model.name, target, weight, skippedRows, report, stages: clock.times() })
+}
+
+/** The column of `--weight`, or else the one of the fit, because other weights give another score. */
+async function weightColumn(file: string, flags: EvaluateFlags, ofFit: unknown, output: Reporter): Promise<string | undefined> {
+  if (flags.weight !== undefined || typeof ofFit !== 'string') return flags.weight === 'none' ? undefined : flags.weight
+  const header = await headerOf(file, rowOptions(flags))
+  if (header.some(({ name }) => name === ofFit)) return ofFit
+  output.note(shownText(`${basename(file)} lacks the column ${ofFit} that weighted the fit, so its rows count equally`))
+  return undefined
 }

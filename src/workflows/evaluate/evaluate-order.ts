@@ -13,10 +13,9 @@ import { readQueries, skippingQueries } from '../ranking/rank-files.ts'
 import { scoreRanking } from '../../estimators/ranking/score-ranking.ts'
 import { type OrderScores, orderTitle, orderVerdict } from '../../estimators/trust/order-scores.ts'
 import { readProfile } from '../../estimators/trust/profile.ts'
-import { warningText } from '../../estimators/trust/warning.ts'
 import { printNotes } from '../predict/print-notes.ts'
 import { showJob } from '../predict/show-job.ts'
-import { trainingFileWarnings } from './judge-file.ts'
+import { seenRowsVerdict } from './judge-file.ts'
 import { readTruth } from './read-truth.ts'
 import { scoreNewEdges } from '../links/link-files.ts'
 import { refuseForLinks } from '../predict/model-flags.ts'
@@ -40,10 +39,9 @@ export async function evaluateOrder(opened: Opened, paths: Paths, flags: Evaluat
     order: await (hasLinks ? scoreNewEdges : scoreQueries)(own, file, flags),
   }))
   const said = printNotes(job.notes, opened.answerer, output)
-  const seen = trainingFileWarnings(opened.file!, file, job)
-  for (const warning of seen) output.note(warningText(warning))
-  const warnings = [...seen, ...(said.warnings ?? [])]
-  const findings = { order, warnings, notes: said.notes, verdict: orderVerdict(order, warnings), importances: [] }
+  const { warnings = [] } = said
+  const verdict = seenRowsVerdict(opened.file!, file, job.rows) ?? orderVerdict(order, warnings)
+  const findings = { order, warnings, notes: said.notes, verdict, importances: [] }
   const scored = hasLinks ? counted(order.size, 'new edge') : counted(order.rows, 'row')
   const origin = `The model ${basename(from)} was scored on ${scored} of ${basename(file)}.`
   const frame = { title: orderTitle(order, basename(file)), target: undefined, origin, showsRows: flags.saveRows }

@@ -16,8 +16,8 @@ import type { WorkerOptions } from '../../run/options/spec.ts'
 
 /** The options of `tutti evaluate`. */
 export interface EvaluateFlags extends Omit<FileReading, 'device'>, DeviceChoice, WorkerOptions, Typed {
-  /** The column with the weight of each row. */
-  readonly weight?: string
+  /** The column with the weight of each row, or `none` (default: that of the fit). */
+  readonly weight?: string | undefined
   /** The folder for the report, or its HTML file (default: a new folder in `runs/`). */
   readonly out?: string
   /** Scores only this many texts or files. */

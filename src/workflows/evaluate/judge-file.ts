@@ -1,6 +1,6 @@
 import { basename } from 'node:path'
 import { listed } from '../../base/text/fault-text.ts'
-import { counted } from '../../base/text/format.ts'
+import { counted, formatPercent } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { alignRows, joinAligned } from '../../estimators/explain/aligned-rows.ts'
 import { knownColumns } from '../../estimators/explain/model-inputs.ts'
@@ -12,7 +12,8 @@ import { type PredictedSample, sampleSize } from '../../estimators/trust/predict
 import { readProfile } from '../../estimators/trust/profile.ts'
 import type { Findings } from '../../estimators/trust/report/findings.ts'
 import { evenRows } from '../../estimators/trust/sample.ts'
-import { rankingOf, verdictOf } from '../../estimators/trust/verdict.ts'
+import { seenShare } from '../../estimators/trust/seen-rows.ts'
+import { rankingOf, untested, type Verdict, verdictOf } from '../../estimators/trust/verdict.ts'
 import { type Warning, warningText } from '../../estimators/trust/warning.ts'
 import type { Truth } from './read-truth.ts'
 import { type PrintedNotes, printNotes } from '../predict/print-notes.ts'
@@ -45,9 +46,12 @@ export async function scoreFile(job: RowJob, truth: Truth): Promise<ScoredFile> 
   const charted = evenRows(sums.scored, sampleSize(rules.known.length))
   const shuffled = evenRows(sums.scored, 'width' in inputs && inputs.width <= mostColumns ? mostRows : 0)
   const tally = tallyFor(rules, mean)
-  const all: Omit<Scored, 'sums'> = { charted: [], shuffled: [], features: [] }
-  for await (const own of job.answer(scoreAnswers, { rules, mean, charted, shuffled }, [source])) {
+  const { seen } = readProfile(job.opened.file!) ?? {}
+  const sketch = seen && { columns: seen.columns, size: seen.sums.length }
+  const all: Omit<Scored, 'sums'> = { charted: [], shuffled: [], features: [], sketched: new Int32Array(sketch?.size ?? 0) }
+  for await (const own of job.answer(scoreAnswers, { rules, mean, charted, shuffled, sketch }, [source])) {
     tally.merge(own.sums)
+    for (const [at, sum] of own.sketched.entries()) all.sketched[at]! += sum
     all.charted.push(...own.charted)
     all.shuffled.push(...own.shuffled)
     all.features.push(...own.features)
@@ -57,7 +61,7 @@ export async function scoreFile(job: RowJob, truth: Truth): Promise<ScoredFile> 
 
 /** Ranks the columns, and prints the warnings. */
 export async function judgeFile(
-  { job: { opened, notes }, truth, scores, charted, shuffled, features }: ScoredFile,
+  { job: { opened, notes }, truth, scores, charted, shuffled, features, sketched }: ScoredFile,
   options: AnswerOptions,
   output: Reporter,
 ): Promise<Findings & Pick<PrintedNotes, 'notes'> & { scores: Scores }> {
@@ -66,16 +70,13 @@ export async function judgeFile(
   const model = opened.kind === 'stream' || opened.kind === 'forecaster' || opened.kind === 'links' ? undefined : opened.model
   const sample = sampleOf(charted, rules)
   const pieces = features.map((block) => estimatorRows(receivedBlock(block, answerer.inputs), answerer.inputs) as Dataset).filter(isTable)
-  const own = [
-    ...trainingFileWarnings(opened.file!, rules.file, scores),
-    ...newClassWarnings(truth),
-    ...fewRowsWarnings(scores, 'add rows'),
-  ]
+  const seen = seenRowsVerdict(opened.file!, rules.file, truth.sums.rows, sketched)
+  const own = [...newClassWarnings(truth), ...fewRowsWarnings(scores, 'add rows')]
   const said = printNotes(notes, answerer, output)
   const warnings = [...own, ...(said.warnings ?? [])]
   for (const warning of own) output.note(warningText(warning))
-  const verdict = verdictOf(scores, sample, warnings)
-  if (pieces.length === 0 || verdict.code === 'untested')
+  const verdict = seen ?? verdictOf(scores, sample, warnings)
+  if (pieces.length === 0 || (verdict.code === 'untested' && !seen))
     return { scores, sample, notes: said.notes, warnings, verdict, importances: [], drivers: [] }
 
   const rows = joinAligned(alignRows('evaluate', pieces, model && knownColumns(model)))
@@ -90,11 +91,16 @@ export async function judgeFile(
   return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers }
 }
 
-export function trainingFileWarnings(source: string, file: string, { rows }: Pick<Scores, 'rows'>): Warning[] {
-  const { table: trained, testRows = 0 } = readProfile(source) ?? {}
-  if (trained?.name !== basename(file) || ![trained.rows, trained.rows + testRows].includes(rows)) return []
-  const message = `${trained.name} has the name and the number of rows of the training file. If the model has seen these rows, the score is too good.`
-  return [{ code: 'duplicates', message }]
+/** The verdict on a file that has training rows of a model. Without a sketch, only its name and its length can show that. */
+export function seenRowsVerdict(model: string, file: string, rows: number, sketched?: Int32Array): Verdict | undefined {
+  const { table: trained, testRows = 0, seen } = readProfile(model) ?? {}
+  const isNamedSo = trained?.name === basename(file) && [trained.rows, trained.rows + testRows].includes(rows)
+  const found = seen && sketched && seenShare(seen, sketched, rows)
+  const fix = 'so the score says little about new rows. Score a file of other rows.'
+  if (found?.isClear) return untested(`The model has learned from roughly ${formatPercent(found.share, 0)} of these rows, ${fix}`)
+  // New rows under the old name are fine if the sketch shows that.
+  const isNew = found && seen.usual === 0 && found.share < 0.3
+  return isNamedSo && !isNew ? untested(`${trained.name} has the name and the number of rows of the training file, ${fix}`) : undefined
 }
 
 function newClassWarnings({ rules, sums }: Truth): Warning[] {

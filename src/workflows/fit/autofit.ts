@@ -12,6 +12,8 @@ import { kinds, type KnownOptions, oneOf, requireKind, requireOptions, shown } f
 import { warn, warningScope } from '../../base/warn.ts'
 import type { FitRun } from '../../run/fit.ts'
 import { run as runOptions, spreadOptions } from '../../run/options/known-options.ts'
+import { type SplitFacts, splitFacts } from '../../estimators/model-selection/split-rule.ts'
+import type { Verdict } from '../../estimators/trust/verdict.ts'
 import type { Warning } from '../../estimators/trust/warning.ts'
 import type { AutofitOptions, Fitted, WorkflowListener, WorkflowOptions } from './workflow.ts'
 import { scoresOn } from '../../estimators/automl/search-metrics.ts'
@@ -58,6 +60,10 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
   readonly metric: Search['metric']
   /** The scores of the best model on rows that the search never saw, by metric. It is absent with `test: 0`. */
   readonly testScores?: Readonly<Record<string, number>>
+  /** Which rows were held out, such as `by:patient`, and why. */
+  readonly split: SplitFacts
+  /** How the model compares with the simplest baseline on those rows. */
+  readonly verdict?: Verdict | undefined
   /** Reasons to doubt the scores, such as a column that almost equals the target. */
   readonly warnings: readonly Warning[]
   /** The time of each stage, such as `search` and `second fit`. They add up to the time of the call. */
@@ -69,7 +75,7 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
 }
 
 /** The result of {@link autofit} for one estimator. `testScores` has the accuracy, or `r2`, `rmse` and `mae`. */
-export type OneEstimatorResult = Pick<AutofitResult, 'model' | 'testScores' | 'warnings' | 'stages' | 'explain'>
+export type OneEstimatorResult = Pick<AutofitResult, 'model' | 'testScores' | 'split' | 'verdict' | 'warnings' | 'stages' | 'explain'>
 
 /** The options of a search or of one estimator, for another task than predicting the target. */
 type TaskOptions<Task> = Omit<AutofitOptions, 'weight' | 'positive'> & { readonly task: Task; readonly estimator?: string }
@@ -215,6 +221,8 @@ async function fitTable(
   const explainRows: AutofitResult['explain'] = (rows, more) => explain(model, rows, { background: parts.all, ...more })
   const result = {
     model: fit.complete,
+    split: splitFacts(parts.rule),
+    verdict: fit.verdict,
     warnings,
     stages: clock.times(),
     ...(testScores && { testScores }),

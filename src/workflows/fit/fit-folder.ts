@@ -171,7 +171,7 @@ export class FitFolder {
         promisesPrivacy(this.#options) ? openRows(parts.test) : model === scored ? parts.train : parts.all,
         model,
         (text) => this.#listener.onNote(text),
-        parts.weights?.column,
+        { weight: parts.weights?.column, isPrivate: promisesPrivacy(this.#options) },
       )
       if (search) this.#files.onnx = this.#saveOnnx(model)
     }

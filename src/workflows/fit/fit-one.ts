@@ -9,6 +9,7 @@ import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { isTable } from '../../data/is-table.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import { holdOut } from '../../estimators/model-selection/hold-out.ts'
+import { isAutomatic } from '../../estimators/model-selection/split-rule.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
 import type { AnyEstimator } from '../../estimators/table.ts'
 import { unrecorded } from '../../estimators/unrecorded.ts'
@@ -86,7 +87,7 @@ export async function requireRoom(first: Dataset, factor: number, options: Workf
   const { embed, embedColumns, device, precision, ...ofFit } = options
   const { estimator: id, set, split, test = 0, refit, weight: _, workers = 1, ...how } = ofFit
   if (id === undefined) return
-  const sample = holdOut(first, { split }).all
+  const sample = holdOut(first, { split: isAutomatic(split) ? 'random' : split }).all
   const { estimator, task } = chooseEstimator(id, sample, set, how.seed)
   const prepared = isTable(sample, factor) ? preparationFor(estimator, sample).fitTransform(sample) : sample
   await estimator.requireRoom(prepared, refit || task === 'nothing' ? factor : factor * (1 - test), { ...how, workers })

@@ -17,7 +17,7 @@ import { mutualInfoScore } from '../../data/metrics/cluster-agreement.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { predictionCost } from '../../estimators/explain/prediction-cost.ts'
 import { extremeValueWarnings } from '../../estimators/trust/extreme-values.ts'
-import { countPredictions, scoreRows, weightedRows } from '../../estimators/trust/score-splits.ts'
+import { countPredictions, scoreHeldOut, weightedRows } from '../../estimators/trust/score-splits.ts'
 import { type Effort, rankColumns } from './rank-columns.ts'
 
 /** The training rows that a model without a target puts into one group. */
@@ -54,10 +54,9 @@ export async function judge(
     const clusters = folder && (await countClusters(scored, known.test ?? known.train))
     return { clusters, columns, warnings: extremeValueWarnings(parts.all), importances: [] }
   }
-  const { tables = known, column: weight } = parts.weights ?? {}
+  const { tables = known } = parts.weights ?? {}
   const rows = tables.test ?? labelledRows(tables.train)
-  const isSampled = folder !== undefined
-  const { scores, sample } = known.test || isSampled ? await scoreRows(scored, rows, tables.train, { weight, isSampled }) : {}
+  const { scores, sample } = known.test || folder ? await scoreHeldOut(scored, known, true) : {}
   const warnings = isPrivate ? fewRowsWarnings(scores!) : await fitWarnings(scored, known, scores, search)
   if (!sample || !scores) return { scores, warnings, importances: [] }
   if (task === 'values' && !search && hasWrongSigns(sample.values, known.all)) listener.onNote(wrongSigns)

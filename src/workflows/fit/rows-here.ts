@@ -27,8 +27,10 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
   return {
     table,
     task,
-    divide({ findsSerialNumbers }) {
-      const heldOut = withWeights(holdOut(table, { split, test: task === 'nothing' ? 0 : test, seed }), weight)
+    divide({ findsSerialNumbers, choosesSplit }) {
+      const isRandom = !table.test && (task === 'nothing' || !choosesSplit)
+      const asked = { split: split ?? (isRandom ? 'random' : undefined), test: task === 'nothing' ? 0 : test, seed }
+      const heldOut = withWeights(holdOut(table, asked), weight)
       return findsSerialNumbers && task !== 'nothing' ? withSerialNumbers(heldOut) : heldOut
     },
     async fit(workflow, given) {

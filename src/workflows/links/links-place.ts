@@ -26,7 +26,7 @@ export function linksPlace(table: Dataset, options: WorkflowOptions): RowPlace {
     ...rowsHere(train, options),
     table,
     divide() {
-      const parts = { ...holdOut(train, { test: 0, seed }), rule }
+      const parts = { ...holdOut(train, { split: 'random', test: 0, seed }), rule }
       if (!heldOut) return parts
       return { ...parts, all: trainingRows(name, whole, seed), test: pairTable(name, pairFeatures(rest, heldOut.pairs), heldOut.labels) }
     },

@@ -8,7 +8,7 @@ import type { Collection, Example, TargetName } from '../../data/media/collectio
 import { withRow } from '../../data/media/media-file.ts'
 import { finiteScore } from '../../engine/records/run-score.ts'
 import type { AnswerOptions, FileInputs } from '../../nn/inference/answerer.ts'
-import { predictionsOf } from '../../nn/inference/prediction.ts'
+import { type Prediction, predictionsOf } from '../../nn/inference/prediction.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import { type AnswerTask, startAnswering } from '../predict/jobs/answer-task.ts'
@@ -17,12 +17,19 @@ import type { Source } from '../predict/jobs/sources.ts'
 import { blocksOfFiles, filesPerBlock, requireOneGood } from '../predict/media-blocks.ts'
 import { openNetwork } from '../predict/open-answerer.ts'
 import { type FileScores, type Judged, judges } from './judges.ts'
+import { type HeldOutFiles, standIn } from './hold-out-files.ts'
+import { judgePredictions } from '../run/judge-run.ts'
+import { present } from '../../base/present.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { take } from '../../data/rows/take.ts'
+import type { RunJudgement } from '../../engine/records/record.ts'
+import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
 import { type DeviceChoice, deviceOf } from '../../nn/device-choice.ts'
 
 /** The average precision needs the unlikely boxes, too. */
 export const forScores = (choice: DeviceChoice): AnswerOptions => ({ minScore: 0.01, network: deviceOf(choice) })
 
-type JudgedFile = Judged & { readonly example: Example }
+type JudgedFile = Judged & { readonly example: Example; readonly prediction: Prediction['prediction'] }
 
 export const judgeFiles: AnswerTask<{ readonly kind: TargetName }, JudgedFile[]> = {
   module: import.meta.url,
@@ -34,7 +41,8 @@ export const judgeFiles: AnswerTask<{ readonly kind: TargetName }, JudgedFile[]>
       for await (const { answers } of blocks)
         for (const [row, prediction] of predictionsOf(answers).entries()) {
           const { file, extent } = answers.files![row]
-          judged.push({ ...(await withRow(file, async () => judges[input.kind].judge(file, prediction, extent!, target!))), example: file })
+          const found = await withRow(file, async () => judges[input.kind].judge(file, prediction, extent!, target!))
+          judged.push({ ...found, example: file, prediction: prediction.prediction })
         }
       return judged
     }),
@@ -64,7 +72,7 @@ export async function scoreFiles(job: RowJob, { name, target: kind, examples, sk
  */
 export async function scoreRunOnFiles(
   model: TrainedModel,
-  collection: Collection,
+  collection: HeldOutFiles,
   numLearned: number,
   options: SpreadOptions,
   { signal, onEvent, ...choice }: RunOptions & DeviceChoice,
@@ -85,7 +93,28 @@ export async function scoreRunOnFiles(
     if (unwritten) warn(unwritten.message)
   }
   const { meaning: _, ...score } = scored.scores[0]
-  return finiteScore({ ...score, on: 'test', rows: scored.rows.length })
+  return {
+    ...finiteScore({ ...score, on: 'test', rows: scored.rows.length }),
+    ...present({ judgement: judgeFilesOfRun(collection, scored) }),
+  }
+}
+
+/** Only classes and values have a simplest baseline. */
+function judgeFilesOfRun(collection: HeldOutFiles, { kind, rows }: ScoredFiles): RunJudgement | undefined {
+  if (kind !== 'classes' && kind !== 'values') return undefined
+  const { parts } = collection
+  const numbers = rows.map(({ example }) => parts?.testRowOf.get(example.path) ?? 0)
+  const test = parts
+    ? take(parts.test!, numbers)
+    : standIn(
+        collection,
+        rows.map(({ example }) => example),
+      )
+  const predicted = rows.map(({ prediction }) => test.classes?.indexOf(String(prediction)) ?? Number(prediction))
+  // A class that only the training files have is wrong for each test file.
+  const classes = test.classes && [...test.classes, '']
+  const known = predicted.map((value) => (classes && value < 0 ? classes.length - 1 : value))
+  return judgePredictions(known, { rule: parts?.rule ?? parseSplit(), train: parts?.train ?? test, test: changeDataset(test, { classes }) })
 }
 
 /** Fewer files are scored before workers could load the model. */

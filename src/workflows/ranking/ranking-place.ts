@@ -8,7 +8,9 @@ import { libsvmQueries } from '../../data/readers/libsvm-queries.ts'
 import { hasUnlabelled } from '../../data/rows/unlabelled.ts'
 import { columnOf, mapped } from '../../data/rows/views.ts'
 import { withoutColumn } from '../../data/rows/without-column.ts'
-import { holdOutGroups, placeOf } from '../../estimators/model-selection/hold-out.ts'
+import { divideMarked } from '../../estimators/model-selection/hold-out.ts'
+import { placeOf } from '../../estimators/model-selection/place-of.ts'
+import { withGroups } from '../../estimators/model-selection/split-keys.ts'
 import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
 import { rowsHere } from '../fit/rows-here.ts'
 import { withSerialNumbers } from '../fit/serial-numbers.ts'
@@ -29,7 +31,7 @@ export function rankingPlace(table: Dataset, options: WorkflowOptions): RowPlace
   return {
     ...rowsHere(rows, options),
     table,
-    divide: () => withSerialNumbers({ rule, ...holdOutGroups(rows, groups, within, Math.ceil(rule.share * rows.rows), seed) }),
+    divide: () => withSerialNumbers(divideMarked(withGroups(rows, groups), rule, Math.ceil(rule.share * rows.rows), seed)),
     judge: (workflow, { scored }) => judgeRanking(workflow, scored, table, names),
     complete: (regressor) => Ranker.of(regressor, within),
   }

@@ -6,6 +6,7 @@ import { hidesRowsOf } from '../../data/preprocessing/private-values.ts'
 import { idColumns } from '../../data/preprocessing/column-kinds.ts'
 import { isNumber, namesInFile, tableOf } from '../../data/preprocessing/table.ts'
 import { looseName } from '../../data/preprocessing/column-places.ts'
+import { fileColumns, filesAdvice } from '../../data/preprocessing/file-columns.ts'
 import { personColumns } from '../../data/preprocessing/persons.ts'
 import { usualRowRules } from '../../data/row-rules.ts'
 import { withTableFlags } from './table-flags.ts'
@@ -38,7 +39,10 @@ export function droppedIds(dataset: Dataset, kept: readonly number[] = [], rules
   const persons = hidesRowsOf(table, rules) ? personColumns(table).filter((at) => !kept.includes(at)) : []
   const names = persons.map((at) => table.columns[at]!.name).filter((name) => !ids.includes(name))
   const ofPersons = `not learned, so that the model names no persons: ${names.map(namesInFile(dataset)).join(', ')} (this may cost accuracy; --categorical keeps such a column)`
-  return [...leftOut(ids, dataset), ...(names.length > 0 ? [ofPersons] : [])]
+  const paths = rules.dropsPaths ? fileColumns(table).map((at) => table.columns[at]!.name) : []
+  const ofPaths = `not learned, because a path may give the target away: ${paths.map(namesInFile(dataset)).join(', ')} (${filesAdvice})`
+  const others = ids.filter((name) => !paths.includes(name))
+  return [...leftOut(others, dataset), ...(names.length > 0 ? [ofPersons] : []), ...(paths.length > 0 ? [ofPaths] : [])]
 }
 
 /** The note about classes that seem to mean the same, unless the reader has already made it. */

@@ -5,7 +5,7 @@ import type { ImageResize } from '../../data/image-resize.ts'
 import { sourceName } from '../../data/files/part-files.ts'
 import { withTableFlagsIn } from './table-flags.ts'
 import { remoteKind, remoteName } from '../../data/remote/remote-source.ts'
-import { ConfigError, MemoryError } from '../../base/errors.ts'
+import { MemoryError } from '../../base/errors.ts'
 import { localPath, noteRowsRead } from './local-copies.ts'
 import { showLoading } from './show-loading.ts'
 import { present } from '../../base/present.ts'
@@ -132,8 +132,9 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
 
 function idRule({ usedColumns, rowRules = usualRowRules, fixesColumns, readBy = {} }: FileSettings): ReadContext['dropsIds'] {
   if (!usedColumns || !rowRules.dropsIds || fixesColumns) return undefined
-  const groups = [parseSplit(readBy.split), readBy.partition].flatMap((rule) => (rule && 'column' in rule ? String(rule.column) : []))
-  return { except: [...usedColumns, ...groups] }
+  const { column, time } = { time: undefined, ...parseSplit(readBy.split) }
+  const ofPartition = readBy.partition && 'column' in readBy.partition ? String(readBy.partition.column) : undefined
+  return { except: [...usedColumns, ...[column, time, ofPartition].filter((name) => name !== undefined)] }
 }
 
 async function workersOf(flags: ReadBy): Promise<ReadContext> {
@@ -160,18 +161,6 @@ export function readerOptions(settings: FileSettings) {
     ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
     ...present({ decimal, dtype, dates, zones, sheet, headerRow, encoding, guessTypes: settings.guessTypes }),
   }
-}
-
-/** Applies `--split`. Without it, the workload holds out random rows. */
-export async function withTestRows(
-  data: Dataset,
-  { split, seed }: { readonly split?: string | undefined; readonly seed?: number },
-): Promise<Dataset> {
-  if (split === undefined) return data
-  const { holdOut } = await import('../../estimators/model-selection/hold-out.ts')
-  const { train, test } = holdOut(data, { split, seed })
-  if (test) return train
-  throw new ConfigError(`--split: ${split} holds out none of the ${data.rows} rows — expected a share above 0%, and at least 5 rows`)
 }
 
 /**

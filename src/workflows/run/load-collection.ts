@@ -22,7 +22,7 @@ function sourceOptions(settings: OwnSettings) {
   const rule = parseSplit(split)
   return {
     ...present({ target, task, sheet, headerRow, encoding, ignore: ignore?.flat(), missingValues: missingValues?.flat() }),
-    ...(rule.kind === 'by' && { group: rule.column }),
+    ...present({ group: rule.column }),
   }
 }
 

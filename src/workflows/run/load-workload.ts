@@ -10,7 +10,7 @@ import { modelOf } from './model-flag.ts'
 import { hasCollection, hasPhotos, readFiles, readsCollection, refuseAugment } from './load-collection.ts'
 import { isModuleFile } from '../../base/files/module-file.ts'
 import { isTextTask, type OwnSettings, recipeOptions } from './own-settings.ts'
-import { type Recipe, recipeFor } from './recipe.ts'
+import { type Recipe, recipeFor, type RecipeOptions } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
 import { readForTranslator } from './text-pairs.ts'
 
@@ -64,7 +64,8 @@ async function loadTable(settings: OwnSettings, output: Reporter, check: Workloa
   const { withAskedLoss, withSeveralTargets } = await import('../read/rows-for-model.ts')
   const { data: path = '' } = settings
   const model = await modelOf(settings.model)
-  const recipeOf = (rows: Dataset) => recipeFor({ data: rows, model }, recipeOptions(withAskedLoss(settings, rows), output))
+  const recipeOf = (rows: Dataset, more?: Partial<RecipeOptions>) =>
+    recipeFor({ data: rows, model }, { ...recipeOptions(withAskedLoss(settings, rows), output), ...more })
   const reading: FileSettings = {
     ...(await withSeveralTargets(await pathOfTable(path, settings, output), settings)),
     unlabelled: learnsFromUnlabelled(settings.system) ? 'keep' : 'drop',
@@ -73,7 +74,7 @@ async function loadTable(settings: OwnSettings, output: Reporter, check: Workloa
     usedColumns: [],
   }
   const read = await readFeatures(path, reading, output, async (sample, factor) => {
-    const { workload, data } = await recipeOf(sample)
+    const { workload, data } = await recipeOf(sample, { note() {} })
     return check(workload, data, factor)
   })
   const recipe = await recipeOf(read)

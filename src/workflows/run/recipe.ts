@@ -9,8 +9,8 @@ import type { OwnWorkload } from '../../experiments/workloads/workload.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { Warning } from '../../estimators/trust/warning.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
-import { withTestRows } from '../read/load-data.ts'
-import type { RowRules } from '../../data/row-rules.ts'
+import type { SplitRule } from '../../estimators/model-selection/split-rule.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 
 /** The data of a run, and what learns it. */
 export interface Material {
@@ -31,7 +31,7 @@ export interface RecipeOptions extends Omit<FineTuning, 'system'> {
   /** The name in the record. */
   readonly id: string
   readonly note: (text: string) => void
-  /** The rows to hold out, as with `--split` (default: the test rows of the data, or else `random:20%`). */
+  /** The rows to hold out, as with `--split` (default: the test rows of the data, or else `auto:20%`). */
   readonly split?: string
   /** For a new network of files: the longer side of its images or clips, in pixels. */
   readonly imageSize?: number
@@ -62,7 +62,18 @@ interface Task {
   recipe(material: Material, options: RecipeOptions): Promise<Recipe>
 }
 
-const rowsOf = ({ data }: Material, options: RecipeOptions): Promise<Dataset> => withTestRows(data as Dataset, options)
+async function rowsOf({ data }: Material, options: RecipeOptions, mostTestRows?: number) {
+  return (await import('../read/test-rows.ts')).withTestRows(data as Dataset, options, mostTestRows)
+}
+
+/** Lets the workload compare its network with a baseline. */
+function judged<Made extends Recipe>(recipe: Made, rule: SplitRule): Made {
+  const { data: train } = recipe
+  const { test } = train
+  const judge: OwnWorkload['judge'] = async (model, choice) =>
+    test && (await (await import('./judge-run.ts')).judgeNetwork(model, { rule, train, test }, choice))
+  return { ...recipe, workload: { ...recipe.workload, judge } }
+}
 
 // Each task imports its code late, so that a run loads only its own.
 const media: Task = {
@@ -75,7 +86,9 @@ const nodes: Task = {
   async recipe(material, options) {
     const { nodeWorkload } = await import('../../experiments/workloads/node-workload.ts')
     const { edges, given, model } = material
-    return { ...nodeWorkload(await rowsOf(material, options), edges!, options.id, { ...options, model: given ?? model }), hasProfile: true }
+    // Each node is a case of its own, and its neighbours are meant to help.
+    const { rows, rule } = await rowsOf(material, { ...options, rowRules: { ...usualRowRules, choosesSplit: false } })
+    return judged({ ...nodeWorkload(rows, edges!, options.id, { ...options, model: given ?? model }), hasProfile: true }, rule)
   },
 }
 
@@ -83,7 +96,10 @@ const fineTuning: Task = {
   accepts: ({ given }) => given !== undefined,
   async recipe(material, options) {
     const { fineTuningWorkload } = await import('../../experiments/workloads/fine-tuning.ts')
-    return fineTuningWorkload(await rowsOf(material, options), material.given!, options.id, options)
+    const { generates } = await import('../../nn/inference/generation/generates.ts')
+    const given = material.given!
+    const { rows, rule } = await rowsOf(material, options, generates(given) ? ownDefaults.fineTuning.testPairs : undefined)
+    return judged(fineTuningWorkload(rows, given, options.id, options), rule)
   },
 }
 
@@ -91,7 +107,7 @@ const translation: Task = {
   accepts: ({ model }) => model === ownDefaults.translator.name,
   async recipe(material, options) {
     const { pairColumns, translatorWorkload } = await import('../../experiments/workloads/translator.ts')
-    const rows = await rowsOf(material, options)
+    const { rows } = await rowsOf(material, options, ownDefaults.translator.testRows)
     return translatorWorkload(rows, material.pairs ?? pairColumns(material.data as Dataset), options.id, options)
   },
 }
@@ -101,13 +117,13 @@ const table: Task = {
   async recipe(material, options) {
     const { tableWorkload } = await import('../../experiments/workloads/table-workload.ts')
     const { extremeValueWarnings, requireNoPlaceholders } = await import('../../estimators/trust/extreme-values.ts')
-    const { fileNameWarnings } = await import('../../estimators/trust/file-names.ts')
     const { id, seed, train } = options
     const choices = { id, model: material.model, seed, system: options.system, loss: train?.loss }
-    const made = tableWorkload(await rowsOf(material, options), choices)
+    const { rows, rule } = await rowsOf(material, options)
+    const made = tableWorkload(rows, choices)
     const all = material.data as Dataset
     if (!options.rowRules?.isLenient) requireNoPlaceholders(all)
-    return { ...made, warnings: [...fileNameWarnings(all), ...extremeValueWarnings(all)], hasProfile: true }
+    return judged({ ...made, warnings: extremeValueWarnings(all), hasProfile: true }, rule)
   },
 }
 

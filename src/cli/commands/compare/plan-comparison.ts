@@ -1,5 +1,5 @@
-import { fileNameWarnings } from '../../../estimators/trust/file-names.ts'
-import { warningText } from '../../../estimators/trust/warning.ts'
+import { withTestRows } from '../../../workflows/read/test-rows.ts'
+import { shownText } from '../../../base/text/fault-text.ts'
 import type { CompareSpec } from '../../../experiments/compare/compare.ts'
 import { defaultCases } from '../../../experiments/compare/default-cases.ts'
 import { environmentWorkload } from '../../../experiments/workloads/environment-workload.ts'
@@ -11,7 +11,7 @@ import { fabricRequirements } from '../../../fabric/requirements.ts'
 import type { AnySystem } from '../../../systems/define.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import { isSystemFile } from '../../../run/user-code/named-code.ts'
-import { noteAssumptions, readFeatures, withTestRows } from '../../../workflows/read/load-data.ts'
+import { noteAssumptions, readFeatures } from '../../../workflows/read/load-data.ts'
 import { showLoading } from '../../../workflows/read/show-loading.ts'
 import type { Output } from '../../terminal/output.ts'
 import { type CompareSettings, limitsOf, ownDataOptions, parseSystem } from '../../options/compare-options.ts'
@@ -72,8 +72,8 @@ async function ownComparison(lists: CompareSpec, settings: CompareSettings, outp
   const { data: path = '', model, rows: _, ...reading } = settings
   const read = await readFeatures(path, { ...reading, fixesColumns: model !== undefined && isSystemFile(model) }, output)
   await noteAssumptions(read, settings.task, output, read)
-  for (const warning of fileNameWarnings(read)) output.note(warningText(warning))
-  const spec = { ...lists, data: await withTestRows(read, settings), ...present({ model }) }
+  const { rows: data } = withTestRows(read, { ...settings, note: (text) => output.note(shownText(text)) })
+  const spec = { ...lists, data, ...present({ model }) }
   const own = ownTaskOf(spec)!
   const workloads = []
   for (const system of new Set(casesOf(spec, own).map((one) => one.system)))

@@ -32,7 +32,7 @@ export const addEvaluate: AddCommand = (program, context) => {
         'a file with features and targets, or labelled recordings, images or clips; rows without a target are skipped',
       ),
     )
-    .option('--weight <column>', 'column with the weight of each row in the scores')
+    .option('--weight <column>', 'column with the weight of each row in the scores, or none (default: that of the fit)')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
     .option('--save-rows', 'let the report show single rows, such as pictures of the worst mistakes')
   addReadingFlags(addDeviceFlags(command)).option('--json', 'print one JSON document')

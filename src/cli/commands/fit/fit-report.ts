@@ -20,6 +20,7 @@ import { formatPrivacy } from '../run/run-report.ts'
 import { leaderboardText } from './leaderboard-text.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
 import { type OrderScores, scoreDigits } from '../../../estimators/trust/order-scores.ts'
+import { heldOutText, reasonText, splitFacts } from '../../../estimators/model-selection/split-rule.ts'
 import { contentsOf } from '../../../estimators/model-contents.ts'
 import { orderFacts, scoreFacts, weightedPairs } from '../../../workflows/evaluate/score-facts.ts'
 
@@ -52,7 +53,7 @@ export function printFit(fit: Fitted, dir: string, output: Output, task: string 
     ['pictures', pictures.join(', ')],
   ] as const
   const fileText = lines.flatMap(([kind, line]) => (line ? `${kind.padEnd(9)} ${line}` : [])).join('\n')
-  const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, seconds, stages: fit.stages }
+  const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, split: splitFacts(parts.rule), seconds, stages: fit.stages }
   const files = { model: model.path, contains, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
   const findings = { verdict, drivers, importances, columns, warnings, siteScores, weight: parts.weights?.column }
   output.result({ estimator: fit.id, task, ...counts, ...facts, ...findings, privacy, encoder, ...files, ...search?.facts }, () =>
@@ -109,8 +110,9 @@ function heading({ name, parts: { rule, train, test, all, weights }, seconds, sc
   const head = `Scores of ${name}, fitted on ${formatCount(train.rows)} rows ${sites ? `at ${sites} sites` : `of ${all.name}`}${some} in ${formatSeconds(seconds)}${weighted}`
   if (!scores && !order) return head
   if (!test) return `${head}\n\nOn the training rows, because no rows were held out:`
-  const groups = rule.kind === 'by' ? `, from other groups of ${rule.column}` : ''
-  return `${head}\n\nOn ${rule.kind === 'last' ? 'the last ' : ''}${formatCount(test.rows)} ${test.rows === 1 ? 'row that was' : 'rows that were'} held out${groups}:`
+  const rows = `${formatCount(test.rows)} ${test.rows === 1 ? 'row that was' : 'rows that were'} held out`
+  const reason = reasonText(rule)
+  return `${head}\n\n${reason ? `${wrapText(shownText(reason))}\n` : ''}On ${shownText(heldOutText(rule, rows))}:`
 }
 
 /** The scores of a classifier or a regressor. */

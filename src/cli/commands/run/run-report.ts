@@ -1,9 +1,10 @@
 import { scoreText } from '../../../engine/records/run-score.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
-import type { PrivacySpent, RunRecord } from '../../../engine/records/record.ts'
+import type { PrivacySpent, RunJudgement, RunRecord } from '../../../engine/records/record.ts'
 import { originText } from '../../../engine/records/origin-text.ts'
 import { counted, formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../../base/text/format.ts'
-import { formatFacts } from '../../terminal/table.ts'
+import { listed, shownText } from '../../../base/text/fault-text.ts'
+import { formatFacts, wrapText } from '../../terminal/table.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
 
 /** The facts in the report of a run that its row lacks. */
@@ -75,6 +76,12 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
     ['animation', animation],
   ]
   return formatFacts(facts.filter((fact): fact is readonly [string, string] => fact[1] !== undefined))
+}
+
+/** The verdict on a network, and the classes that it misses. */
+export function judgementText({ verdict, unfound = [] }: RunJudgement): string {
+  const missed = unfound.length === 0 ? '' : ` It never finds ${listed(unfound.map((name) => `'${name}'`))}.`
+  return `Verdict: ${verdict.headline}\n${wrapText(shownText(verdict.text + missed))}`
 }
 
 /** Undefined unless the run has a precision or threads other than the default. */

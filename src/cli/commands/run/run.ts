@@ -31,7 +31,7 @@ import { claimRunFolder, type FolderFlags } from '../../files/record-folder.ts'
 import type { Section } from '../fit/fit-report.ts'
 import { RunDisplay } from './run-display.ts'
 import { addOptions, ownOptions, runOptions, type RunSettings, settingsOf, settingsOver, spreadOf } from '../../options/run-options.ts'
-import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
+import { adviceForOverfitting, formatRun, judgementText, noteOfLostWorkers } from './run-report.ts'
 import { requireNamedCode } from '../../../run/user-code/named-code.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { systemNamed } from '../../options/user-system.ts'
@@ -256,11 +256,10 @@ function printRun(record: Awaited<ReturnType<Api['runWorkload']>>, dir: string, 
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
   const { preflight, options: recorded, origin } = record.config
-  const { restarts, stages, device } = record.summary
+  const { restarts, stages, device, judgement } = record.summary
   const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin, restarts, stages, device }
-  output.result(
-    { ...files, ...row, restarts, stages, device, ...findings?.facts },
-    () => formatRun(row, dir, details) + (findings ? `\n\n${findings.text}` : ''),
+  output.result({ ...files, ...row, restarts, stages, device, ...judgement, ...findings?.facts }, () =>
+    [formatRun(row, dir, details), judgement && judgementText(judgement), findings?.text].filter(Boolean).join('\n\n'),
   )
 }
 

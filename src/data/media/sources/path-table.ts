@@ -92,11 +92,13 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
     note(`${name}: the model reads only the files in the column ${column}, and learns the column ${targetColumn} as ${target}${fix}`)
   const groups = group === undefined ? undefined : table.columns.get(columnNamed(table, 'split', group))
   const [fileAt, maskAt] = [fileIn(table, column), hasMasks && fileIn(table, targetColumn)]
+  const others = [...table.columns].filter(([other]) => other !== column && other !== targetColumn)
   const examples = rows.map(
     (row): Example => ({
       ...fileAt(row),
       ...(maskAt ? { mask: maskAt(row) } : { label: target === 'values' ? numberText(labels[row], table.places[row]) : labels[row] }),
       ...(groups && { group: groups[row] ?? '' }),
+      ...(others.length > 0 && { cells: Object.fromEntries(others.map(([other, cells]) => [other, cells[row] ?? ''])) }),
     }),
   )
   return { name, input, target, column, targetColumn, examples }

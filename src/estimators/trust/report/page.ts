@@ -1,3 +1,4 @@
+import { heldOutText, reasonText } from '../../model-selection/split-rule.ts'
 import { costText } from '../../../engine/records/run-outcome.ts'
 import type { Restart } from '../../../engine/records/record.ts'
 import { html } from '../../../base/text/html.ts'
@@ -78,8 +79,7 @@ function titleOf({ parts: { all }, scores, order, verdict }: FitReport): string 
 
 function scoredOn({ rule, test }: FitReport['parts']): string {
   if (!test) return 'No rows were held out, so the scores come from the training rows and are probably too good.'
-  const groups = rule.kind === 'by' ? `, from other groups of ${rule.column}` : ''
-  return `It was scored on ${rule.kind === 'last' ? 'the last ' : ''}${counted(test.rows, 'row')} that it had not seen${groups}.`
+  return `It was scored on ${heldOutText(rule, `${counted(test.rows, 'row')} that it had not seen`)}. ${reasonText(rule) ?? ''}`.trim()
 }
 
 function clusterSection(clusters: NonNullable<FitReport['clusters']>, total: number): PageSection {

@@ -83,7 +83,8 @@ function checkRows(
     table.persons && measure.groups > 0 ? { ...measure, groups: 0, error: measure.baseline } : measure,
   )
   if (request.heldOut === 0) return { leaks, times: [], copies: [] }
-  const times = columns.map(timeDirection).map((direction) => ({ sites: 1, rising: Number(direction > 0), falling: Number(direction < 0) }))
+  const directions = columns.map((column) => (table.isByTime && request.epsilon === undefined ? 0 : timeDirection(column)))
+  const times = directions.map((direction) => ({ sites: 1, rising: Number(direction > 0), falling: Number(direction < 0) }))
   const [train, test] = [table.rowsOf(request, selected.train), table.rowsOf(request, selected.test)]
   const places = sampleColumns(train).columns.map(({ at }) => at)
   return { leaks, times, copies: [countCopies(train, test, places)] }

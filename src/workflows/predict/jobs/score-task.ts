@@ -2,7 +2,9 @@
 import { DataError } from '../../../base/errors.ts'
 import { isDataset } from '../../../data/dataset.ts'
 import { isTable } from '../../../data/is-table.ts'
-import { isColumnBlock } from '../../../data/preprocessing/column-block.ts'
+import { tableOf } from '../../../data/preprocessing/table.ts'
+import { addRows, type SketchLayout } from '../../../estimators/trust/seen-rows.ts'
+import { isColumnBlock, tableOfBlock } from '../../../data/preprocessing/column-block.ts'
 import { take } from '../../../data/rows/take.ts'
 import type { Block } from '../../../nn/inference/answerer.ts'
 import { type Answers, probabilitiesAt, probabilitiesOfAll, shortest, valuesAt } from '../../../nn/inference/prediction.ts'
@@ -18,6 +20,8 @@ interface Scoring {
   /** The rows whose predictions the charts show, and those whose columns are shuffled. Only rows with a target are numbered. */
   readonly charted: Int32Array
   readonly shuffled: Int32Array
+  /** The form of the sketch of the training rows, if the model has one. */
+  readonly sketch: SketchLayout | undefined
 }
 
 export interface SampledRow {
@@ -33,6 +37,8 @@ export interface Scored {
   readonly shuffled: SampledRow[]
   /** The features of `shuffled`, if they are a table. */
   readonly features: SentBlock[]
+  /** The sketch of all rows. */
+  readonly sketched: Int32Array
 }
 
 /** The baseline is the best constant for the scored rows. */
@@ -46,7 +52,7 @@ export const scoreAnswers: AnswerTask<Scoring, Scored> = {
     const reader = new TruthReader(input.rules)
     return startAnswering(input, async (blocks, item, { answerer }) => {
       const tally = tallyFor(input.rules, input.mean)
-      const found: Scored = { sums: tally.sums, charted: [], shuffled: [], features: [] }
+      const found: Scored = { sums: tally.sums, charted: [], shuffled: [], features: [], sketched: new Int32Array(input.sketch?.size ?? 0) }
       let [first, before] = [item.before?.inTable ?? 0, item.scoredBefore!]
       for await (const { block, side, answers } of blocks) {
         const truth = reader.read(side!, first)
@@ -56,6 +62,8 @@ export const scoreAnswers: AnswerTask<Scoring, Scored> = {
         found.shuffled.push(...sampledRows(answers, truth, shuffled))
         const features = shuffled.length > 0 && takeRows(block, shuffled)
         if (features) found.features.push(sentBlock(features, answerer.inputs))
+        const table = isColumnBlock(block) ? tableOfBlock(block) : isDataset(block) && tableOf(block)
+        if (input.sketch && table) addRows(found.sketched, table, input.sketch)
         first += block.rows
         before += scored.length
       }

@@ -1,0 +1,138 @@
+/** Finds the column whose groups a model could memorise, such as patients with several visits. */
+import { DataError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
+import { shellWord } from '../../base/text/shell-word.ts'
+import { upTo } from '../../base/up-to.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { storedValues } from '../../data/disk/blocks.ts'
+import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import { personColumns } from '../../data/preprocessing/persons.ts'
+import { tableOf } from '../../data/preprocessing/table.ts'
+import { isCodeName, isIdName } from '../../data/row-id.ts'
+import { isSampled, keyOfNumber } from '../../data/rows/fold-plan.ts'
+import { columnOf } from '../../data/rows/views.ts'
+import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
+import { keysOfColumns } from '../model-selection/place-of.ts'
+import { correlationAlong, correlationWithin, onePerKey } from './likeness.ts'
+import type { CheckedRows, RowChecker } from './row-checker.ts'
+
+/** A column with fewer different values has ordinary categories. */
+const fewestGroups = 20
+/** New rows will mostly belong to the known groups if those have more rows on average, as shops and cities have. */
+const mostGroupRows = 20
+/** The least correlation of the targets within groups: for any column, for one that is named like an id, and for large groups of that. */
+const leastCorrelation = { any: 0.9, named: 0.5, large: 0.98 } as const
+/** Persons count if at least this share of their rows are not their first. */
+const leastRepeats = 0.02
+/** Each of these columns of a long table takes a pass over its rows. */
+const mostPasses = 3
+
+const unitName = /(^|[^a-z])(subject|speaker|session|device|household|family|case|user|client|member|account)$/i
+
+/** A column that must be kept on one side. */
+export interface Groups {
+  readonly at: number
+  readonly reason: string
+}
+
+interface Candidate extends Groups {
+  /** A sample in which the column repeats. */
+  readonly sample: CheckedRows
+  readonly isPerson: boolean
+}
+
+/** The numbers of the rows of a random share of the groups. */
+export const rowsOfSomeGroups: SplitTask<{ readonly at: number; readonly share: number }, number[]> = {
+  module: import.meta.url,
+  name: 'rowsOfSomeGroups',
+  start:
+    ({ at, share }) =>
+    ({ rows, first }) => {
+      const numbers: number[] = []
+      let row = first
+      for (const keys of storedValues(columnOf(rows.features, at)))
+        for (let i = 0; i < keys.length; i++, row++) if (!Number.isNaN(keys[i]) && isSampled(keyOfNumber(keys[i]), share)) numbers.push(row)
+      return numbers
+    },
+}
+
+/** @throws {DataError} if two columns matter, and their groups cross */
+export function findGroups(data: Dataset, checker: RowChecker): Groups | undefined {
+  const candidates = candidatesIn(data, checker)
+  const widest = candidates.filter(
+    (own) => !candidates.some((other) => isWithin(own, other) && (!isWithin(other, own) || other.at < own.at)),
+  )
+  // Of two columns that cross, one may matter only through the other.
+  const needed = widest.filter((own) => widest.every((other) => other === own || mattersBeside(own, other)))
+  const [first = widest.find(({ isPerson }) => isPerson) ?? widest[0], second] = needed
+  if (!second) return first
+  const [one, other] = [first, second].map(({ at }) => keysOfColumns(data)[at])
+  const fix = `--split ${shellWord(`by:${one}`)} or ${shellWord(`by:${other}`)} scores new values of one, and --split random known ones`
+  throw new DataError(
+    faultText(`split: the groups of ${one} and ${other} cross`, 'one column of groups', 'two that decide the target', fix),
+  )
+}
+
+function candidatesIn(data: Dataset, checker: RowChecker): Candidate[] {
+  const table = tableOf(data)
+  const [kinds, persons, names] = [columnKinds(table), personColumns(table), keysOfColumns(data)]
+  const places = upTo(kinds.length).filter((at) => !['id', 'date', 'text'].includes(kinds[at].kind) && !isDeclared(data, at))
+  const isNamed = (at: number): boolean => isIdName(names[at]) || isCodeName(names[at]) || unitName.test(names[at])
+  // An ordinary sample of a long table has hardly two rows of one small group.
+  const maybeSmall = places.filter((at) => isNamed(at) || (table.columns[at].words?.length ?? 0) * mostGroupRows >= data.rows)
+  const passed =
+    checker.share < 1 ? [...new Set([...persons.filter((at) => kinds[at].kind !== 'id'), ...maybeSmall])].slice(0, mostPasses) : []
+  return [...new Set([...persons, ...places])].flatMap((at): Candidate | [] => {
+    const isPerson = persons.includes(at)
+    const whole = passed.includes(at) && [...overSplits(data, rowsOfSomeGroups, { at, share: checker.share })].flat()
+    const sample = whole && whole.length > fewestGroups ? checker.rowsAt(whole) : checker.even
+    if (isPerson)
+      return hasRepeats(sample.column(at)) ? { at, sample, isPerson, reason: `${names[at]} names persons with several rows` } : []
+    const share = sample === checker.even ? checker.share : 1
+    if (places.length < 2 || !decidesTarget(sample, at, { isNamed: isNamed(at), hasOrder: !table.columns[at].words, share })) return []
+    return { at, sample, isPerson, reason: `rows with the same ${names[at]} mostly have the same ${data.classes ? 'class' : 'target'}` }
+  })
+}
+
+/** A user who declares a column as categories expects the same ones in new rows. */
+const isDeclared = ({ declared }: Dataset, at: number): boolean => declared?.[at] === 'categorical'
+
+function hasRepeats(keys: Float64Array): boolean {
+  const present = keys.filter((key) => !Number.isNaN(key))
+  return present.length > keys.length / 2 && new Set(present).size < (1 - leastRepeats) * present.length
+}
+
+interface ColumnFacts {
+  readonly isNamed: boolean
+  readonly hasOrder: boolean
+  /** The fraction of the rows of each group that the sample has. */
+  readonly share: number
+}
+
+function decidesTarget({ rows, column, likeness, classes }: CheckedRows, at: number, { isNamed, hasOrder, share }: ColumnFacts): boolean {
+  if (!likeness) return false
+  const keys = column(at)
+  const firsts = onePerKey(rows, keys)
+  // A column with one category per class is a copy of the target under other names.
+  if (firsts.length < fewestGroups || firsts.length <= classes || firsts.length === rows.length) return false
+  const isSmall = rows.length / firsts.length <= Math.max(mostGroupRows * share, 1.5)
+  if (!isSmall && !isNamed) return false
+  const least = isSmall ? leastCorrelation[isNamed ? 'named' : 'any'] : leastCorrelation.large
+  if (correlationWithin(rows, keys, likeness) < least) return false
+  // Numbers are measures if close ones have similar targets, too.
+  const byValue = firsts.toSorted((a, b) => keys[a] - keys[b])
+  return isNamed || !hasOrder || correlationAlong(byValue, likeness, 2) === 0
+}
+
+/** Whether each group of one column lies within a group of the other. */
+function isWithin(own: Candidate, other: Candidate): boolean {
+  const [inner, outer] = [own.sample.column(own.at), own.sample.column(other.at)]
+  const firsts = new Map<number, number>()
+  const strays = inner.filter((key, row) => !Number.isNaN(key) && !Object.is(firsts.getOrInsert(key, outer[row]), outer[row]))
+  return own !== other && strays.length <= 0.05 * (inner.length - firsts.size)
+}
+
+/** Whether the groups of a column still have similar targets if each group of the other has one row. */
+function mattersBeside({ at, sample: { rows, column, likeness } }: Candidate, other: Candidate): boolean {
+  return likeness !== undefined && correlationWithin(onePerKey(rows, column(other.at)), column(at), likeness) > 0
+}

@@ -1,0 +1,51 @@
+/** Compares a trained network with the simplest baseline, as a fit does. */
+import { upTo } from '../../base/up-to.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { labelledRows } from '../../data/rows/unlabelled.ts'
+import type { RunJudgement } from '../../engine/records/record.ts'
+import { type SplitRule, splitFacts } from '../../estimators/model-selection/split-rule.ts'
+import { withDependence } from '../../estimators/trust/dependence.ts'
+import { emptyTally, usualTarget } from '../../estimators/trust/held-out-scores.ts'
+import type { PredictedSample } from '../../estimators/trust/predicted-sample.ts'
+import { evenSample, rowsAtHand } from '../../estimators/trust/sample.ts'
+import { verdictOf } from '../../estimators/trust/verdict.ts'
+import type { DeviceChoice } from '../../nn/device-choice.ts'
+import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { predictsTokens } from '../../nn/shorten.ts'
+
+/** A verdict needs no more rows than these. A pretrained model takes far longer for each. */
+const mostRows = { usual: 10_000, pretrained: 1000 } as const
+
+/** The held-out rows of a run, and how they were chosen. */
+export interface Judging {
+  readonly rule: SplitRule
+  readonly train: Dataset
+  readonly test: Dataset
+}
+
+/** Undefined unless the network predicts one class or one value for each row. */
+export async function judgeNetwork(model: TrainedModel, judging: Judging, choice: DeviceChoice): Promise<RunJudgement | undefined> {
+  if (judging.test.target?.shape.length !== 1 || predictsTokens(model.model)) return undefined
+  const test = labelledRows(evenSample(rowsAtHand(judging.test), mostRows[model.origin ? 'pretrained' : 'usual']))
+  const { classes } = test
+  const { values, labels, probabilities } = await model.predict(test, choice)
+  if (classes ? !labels : values.length !== test.rows) return undefined
+  const predicted = classes ? labels!.map((label) => classes.indexOf(label)) : values
+  const outputs = { values: Float64Array.from(probabilities ?? values), classes: model.classes ?? [] }
+  return judgePredictions(predicted, { ...judging, test }, outputs)
+}
+
+/** @param predicted - A value or the position of a class, for each row of `test`. The baseline is the best constant for these rows */
+export function judgePredictions(
+  predicted: ArrayLike<number>,
+  { rule, train, test }: Judging,
+  outputs: Pick<PredictedSample, 'values' | 'classes'> = { values: new Float64Array(0), classes: [] },
+): RunJudgement {
+  const truth = test.target!.values
+  const usual = usualTarget(test)
+  const tally = emptyTally(test, { usual, mean: usual })
+  for (const row of upTo(test.rows)) tally.add(predicted[row]!, truth[row]!, 1)
+  const scores = withDependence(tally.scores(), rule, train, test)
+  const unfound = scores.task === 'classes' ? scores.classes.filter((_, at) => scores.support[at]! > 0 && scores.hits[at] === 0) : []
+  return { split: splitFacts(rule), verdict: verdictOf(scores, { truth, ...outputs }, []), ...(unfound.length > 0 && { unfound }) }
+}
