@@ -14,6 +14,7 @@ export { PCA, type PCAOptions } from './decomposition/pca.ts'
 export { TruncatedSVD, type TruncatedSVDOptions } from './decomposition/truncated-svd.ts'
 export { DummyClassifier, type DummyClassifierOptions, DummyRegressor, type DummyRegressorOptions } from './dummy.ts'
 export { CalibratedClassifierCV, type CalibratedClassifierOptions } from './ensemble/calibrated-classifier.ts'
+export { FixedThresholdClassifier, type FixedThresholdOptions } from './ensemble/fixed-threshold.ts'
 export { StackingClassifier, type StackingClassifierOptions, type StackingOptions, StackingRegressor } from './ensemble/stacking.ts'
 export { VotingClassifier, type VotingClassifierOptions, type VotingOptions, VotingRegressor } from './ensemble/voting.ts'
 export {

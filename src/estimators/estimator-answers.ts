@@ -1,8 +1,9 @@
 /** The answers of estimators and ONNX models. */
 import { ConfigError } from '../base/errors.ts'
+import { present } from '../base/present.ts'
 import { upTo } from '../base/up-to.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
-import type { Answers } from '../nn/inference/prediction.ts'
+import type { Answers, Decision } from '../nn/inference/prediction.ts'
 import { after, type Eventually } from './eventually.ts'
 import { type Answerer, type AnswerOptions, type Block, type ColumnInputs, columnInputs, type Inputs } from '../nn/inference/answerer.ts'
 import { datasetOfBlock, isColumnBlock, namedColumns } from '../data/preprocessing/column-block.ts'
@@ -11,6 +12,9 @@ import type { Fitted } from '../data/preprocessing/fitted.ts'
 import { type Matrix, rowsAsDataset, type Task } from './matrix.ts'
 import type { Seen } from './seen.ts'
 
+/** The key in the metadata of an ONNX file whose output `class` follows a threshold. */
+export const decisionKey = 'tutti.decision'
+
 /** The members that only some models have. */
 interface Able {
   readonly classes_?: readonly (number | string)[]
@@ -18,6 +22,8 @@ interface Able {
   readonly hasProbabilities?: boolean
   /** Set by an ONNX model: the precision of its values. */
   readonly dtype?: string
+  /** Set by a model with a threshold. */
+  readonly decision_?: Decision | undefined
   /** Set by an outlier detector. */
   readonly offset_?: number
   predict?(rows: object): Eventually<ArrayLike<number>>
@@ -36,7 +42,13 @@ export async function estimatorAnswers(model: object, x: object, { form }: Answe
   const shares = classes && (await probabilitiesIfAny(able, x))
   // The operators of an ONNX file do not always show that its second output has decision values.
   if (shares && (!able.hasProbabilities || areProbabilities(shares)))
-    return { rows: shares.length / classes.length, values: shares, classes, scores: 'probabilities' }
+    return {
+      rows: shares.length / classes.length,
+      values: shares,
+      classes,
+      scores: 'probabilities',
+      ...present({ decision: able.decision_ }),
+    }
   const answers = await plainAnswers(able, x, classes)
   return form === 'detailed' && !classes ? withDetails(answers, able, x) : answers
 }

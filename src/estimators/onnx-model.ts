@@ -7,12 +7,14 @@ import { checkedRows } from '../data/preprocessing/read-columns.ts'
 import { requireNumbers } from '../data/require-numbers.ts'
 import { widthOf } from '../data/sparse.ts'
 import { BackendError, DataError, ShapeError } from '../base/errors.ts'
+import { objectIn } from '../base/files/object-in.ts'
+import type { Decision } from '../nn/inference/prediction.ts'
 import { type ColumnJSON, metadataOf } from '../nn/onnx/metadata.ts'
 import { matchedTable, rawColumns, type TrainedColumns } from '../data/preprocessing/column-block.ts'
 import type { ColumnInfo, TableRows } from '../data/preprocessing/table.ts'
 import type { messages } from '../base/files/onnx-proto.ts'
 import type { Prediction, PredictOptions, RowsToPredict } from '../nn/inference/prediction.ts'
-import { classNames, estimatorAnswers } from './estimator-answers.ts'
+import { classNames, decisionKey, estimatorAnswers } from './estimator-answers.ts'
 import { blocksOf, isEmptyList, isPlainRows, type Rows, rowsAsDataset } from './matrix.ts'
 import { classesOf, givesPositions, handlesMissing, hasDecisionValues } from './onnx-abilities.ts'
 import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
@@ -53,6 +55,8 @@ export class OnnxModel {
   readonly inputs: readonly OnnxInput[]
   /** The classes, ordered by class number. Empty for a regression model, or if the file does not name them. */
   readonly classes_: readonly (number | string)[]
+  /** The threshold that chooses between two classes, if the model has one. */
+  readonly decision_: Decision | undefined
   /** Whether the model outputs class probabilities in addition to the predicted class. */
   readonly hasProbabilities: boolean
   /** Whether the model has a rule for missing values, as the trees of LightGBM and XGBoost do. */
@@ -102,6 +106,7 @@ export class OnnxModel {
       inputs.every(({ name: input }) => columns.some((column) => inputOf(column) === input)) ||
       this.inputs.some(({ holdsWords }) => holdsWords)
     this.classes_ = classesOf(graph)
+    this.decision_ = objectIn(model.metadataProps?.find(({ key }) => key === decisionKey)?.value ?? '') as Decision | undefined
     this.#givesPositions = givesPositions(graph)
     // If the classes have names, skl2onnx wrongly declares the class indices as text, which ONNX Runtime rejects.
     const answer = this.#givesPositions ? graph.output![0].type?.tensorType : undefined

@@ -55,6 +55,7 @@ export const estimators: Readonly<Record<string, Partial<Readonly<Record<Task, E
 const withoutId: readonly (new (options: never) => object)[] = [
   builtIn.AssociationRules,
   builtIn.CalibratedClassifierCV,
+  builtIn.FixedThresholdClassifier,
   builtIn.RFE,
   builtIn.StackingClassifier,
   builtIn.StackingRegressor,

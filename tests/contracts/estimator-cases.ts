@@ -292,6 +292,7 @@ export const testedElsewhere: readonly string[] = [
   'HalvingGridSearchCV',
   'HalvingRandomSearchCV',
   'CalibratedClassifierCV',
+  'FixedThresholdClassifier',
   'StackingClassifier',
   'StackingRegressor',
   'VotingClassifier',

@@ -22,6 +22,8 @@ const fewestGroups = 20
 const mostGroupRows = 20
 /** The least correlation of the targets within groups: for any column, for one that is named like an id, and for large groups of that. */
 const leastCorrelation = { any: 0.9, named: 0.5, large: 0.98 } as const
+/** In other groups, at least this share of the rows follows an earlier one. */
+const leastLater = 0.2
 /** Persons count if at least this share of their rows are not their first. */
 const leastRepeats = 0.02
 /** Each of these columns of a long table takes a pass over its rows. */
@@ -38,7 +40,8 @@ export interface Groups {
 interface Candidate extends Groups {
   /** A sample in which the column repeats. */
   readonly sample: CheckedRows
-  readonly isPerson: boolean
+  /** Persons come first, then columns that are named like ids, then texts, and then numbers. */
+  readonly rank: number
 }
 
 /** The numbers of the rows of a random share of the groups. */
@@ -58,17 +61,21 @@ export const rowsOfSomeGroups: SplitTask<{ readonly at: number; readonly share: 
 
 /** @throws {DataError} if two columns matter, and their groups cross */
 export function findGroups(data: Dataset, checker: RowChecker): Groups | undefined {
-  const candidates = candidatesIn(data, checker)
-  const widest = candidates.filter(
-    (own) => !candidates.some((other) => isWithin(own, other) && (!isWithin(other, own) || other.at < own.at)),
-  )
-  // Of two columns that cross, one may matter only through the other.
-  const needed = widest.filter((own) => widest.every((other) => other === own || mattersBeside(own, other)))
-  const [first = widest.find(({ isPerson }) => isPerson) ?? widest[0], second] = needed
-  if (!second) return first
-  const [one, other] = [first, second].map(({ at }) => keysOfColumns(data)[at])
+  const [first, ...others] = candidatesIn(data, checker).sort((a, b) => a.rank - b.rank)
+  let chosen = first
+  for (const other of others) {
+    // A column such as the height of a patient matters only through the patient.
+    if (!mattersBeside(other, chosen)) continue
+    if (!isWithin(chosen, other) && mattersBeside(chosen, other)) throw crossingFault(data, [chosen, other])
+    chosen = other
+  }
+  return chosen
+}
+
+function crossingFault(data: Dataset, both: readonly Groups[]): DataError {
+  const [one, other] = both.map(({ at }) => keysOfColumns(data)[at])
   const fix = `--split ${shellWord(`by:${one}`)} or ${shellWord(`by:${other}`)} scores new values of one, and --split random known ones`
-  throw new DataError(
+  return new DataError(
     faultText(`split: the groups of ${one} and ${other} cross`, 'one column of groups', 'two that decide the target', fix),
   )
 }
@@ -87,10 +94,15 @@ function candidatesIn(data: Dataset, checker: RowChecker): Candidate[] {
     const whole = passed.includes(at) && [...overSplits(data, rowsOfSomeGroups, { at, share: checker.share })].flat()
     const sample = whole && whole.length > fewestGroups ? checker.rowsAt(whole) : checker.even
     if (isPerson)
-      return hasRepeats(sample.column(at)) ? { at, sample, isPerson, reason: `${names[at]} names persons with several rows` } : []
+      return hasRepeats(sample.column(at)) ? { at, sample, rank: 0, reason: `${names[at]} names persons with several rows` } : []
     const share = sample === checker.even ? checker.share : 1
     if (places.length < 2 || !decidesTarget(sample, at, { isNamed: isNamed(at), hasOrder: !table.columns[at].words, share })) return []
-    return { at, sample, isPerson, reason: `rows with the same ${names[at]} mostly have the same ${data.classes ? 'class' : 'target'}` }
+    return {
+      at,
+      sample,
+      rank: isNamed(at) ? 1 : table.columns[at].words ? 2 : 3,
+      reason: `rows with the same ${names[at]} mostly have the same ${data.classes ? 'class' : 'target'}`,
+    }
   })
 }
 
@@ -114,7 +126,9 @@ function decidesTarget({ rows, column, likeness, classes }: CheckedRows, at: num
   const keys = column(at)
   const firsts = onePerKey(rows, keys)
   // A column with one category per class is a copy of the target under other names.
-  if (firsts.length < fewestGroups || firsts.length <= classes || firsts.length === rows.length) return false
+  if (firsts.length < fewestGroups || firsts.length <= classes) return false
+  // A few equal measurements are no groups.
+  if (rows.length - firsts.length < leastLater * share * rows.length) return false
   const isSmall = rows.length / firsts.length <= Math.max(mostGroupRows * share, 1.5)
   if (!isSmall && !isNamed) return false
   const least = isSmall ? leastCorrelation[isNamed ? 'named' : 'any'] : leastCorrelation.large
@@ -129,7 +143,7 @@ function isWithin(own: Candidate, other: Candidate): boolean {
   const [inner, outer] = [own.sample.column(own.at), own.sample.column(other.at)]
   const firsts = new Map<number, number>()
   const strays = inner.filter((key, row) => !Number.isNaN(key) && !Object.is(firsts.getOrInsert(key, outer[row]), outer[row]))
-  return own !== other && strays.length <= 0.05 * (inner.length - firsts.size)
+  return strays.length <= 0.05 * (inner.length - firsts.size)
 }
 
 /** Whether the groups of a column still have similar targets if each group of the other has one row. */

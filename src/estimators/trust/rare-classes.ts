@@ -37,13 +37,14 @@ export function rareClassWarnings(
   const rare = classes.filter(({ rows, tested, found }) => rows > 0 && rows < limit && found < goodRecall * tested)
   const options = search?.leaderboard.map((row) => row.options) ?? [estimator.options]
   const weights = options.flatMap((each) => (each as { readonly classWeight?: unknown }).classWeight ?? [])
-  if (rare.length > 0 && weights.every((weight) => weight === 'none')) {
+  if (rare.length > 0 && !('decision_' in estimator) && weights.every((weight) => weight === 'none')) {
     const names = listed(rare.sort((a, b) => a.rows - b.rows).map(({ name }) => name))
     const total = (key: 'rows' | 'tested' | 'found'): number => rare.reduce((sum, each) => sum + each[key], 0)
     const subject = rare.length > 1 ? `The classes ${names} are` : `The class ${names} is`
     const size = `${counted(total('rows'), 'row')}, ${formatShare(total('rows') / labelled)} of the training rows`
     const own = Object.keys(estimators).find((id) => 'classWeight' in estimator.options && estimators[id].classes === estimator.constructor)
-    const fix = `${search ? '' : `--estimator ${own ?? 'hist-gradient-boosting'} `}--set class-weight=balanced`
+    const byWeights = `${search ? '' : `--estimator ${own ?? 'hist-gradient-boosting'} `}--set class-weight=balanced`
+    const fix = classes.length === 2 ? `--threshold f1, --threshold cost:1,20 or ${byWeights}` : byWeights
     const found = total('found') === 0 ? 'none' : `only ${formatShare(total('found') / total('tested'))}`
     messages.push(
       `${subject} rare (${size}), and the model finds ${found} of these rows. To find more of them, at the cost of more false alarms, use ${fix}.`,

@@ -4,6 +4,7 @@ import { shortened } from '../../base/charts/svg.ts'
 import { intervalText } from '../../engine/records/run-score.ts'
 import { type ClassScores, independentRows, type Scores } from './held-out-scores.ts'
 import type { PredictedSample } from './predicted-sample.ts'
+import { rareClassText } from './positive-scores.ts'
 import type { Warning } from './warning.ts'
 
 const headlines = {
@@ -92,7 +93,7 @@ function comparison(scores: Scores): { text: string; own: number; baseline: numb
     const always = `always predicting '${shortened(classes[baseline.usual])}' is right for`
     const text = scores.noise
       ? `It is probably right for ${intervalText(scores.interval)} of the rows; ${always} roughly ${formatPercent(baseline.accuracy, 0)}. Both figures have noise (epsilon ${scores.noise.epsilon}).`
-      : `It is right for ${formatPercent(accuracy, 1)} of the rows; ${always} ${formatPercent(baseline.accuracy, 1)}.`
+      : `It is right for ${formatPercent(accuracy, 1)} of the rows; ${always} ${formatPercent(baseline.accuracy, 1)}.${rareClassText(scores)}`
     return { text, own: 1 - accuracy, baseline: 1 - baseline.accuracy }
   }
   const { r2, meanAbsoluteError, rootMeanSquaredError, baseline } = scores

@@ -54,6 +54,8 @@ export interface Answers {
   readonly labels?: readonly string[]
   /** Set if a row has one value for each class. */
   readonly scores?: Scores
+  /** Set if a threshold chooses between two classes, instead of the larger probability. */
+  readonly decision?: Decision | undefined
   /** Set if a row is a vector, even if it has one element. */
   readonly isVector?: boolean
   /** Without `scores`: the probability of the predicted class of each row, or NaN. */
@@ -72,6 +74,16 @@ export interface Answers {
   readonly files?: readonly AnsweredFile[]
 }
 
+/** The position of the positive class, and the probability from which it is predicted. */
+export interface Decision {
+  readonly positive: number
+  readonly threshold: number
+}
+
+/** The class that a threshold gives. @param start - Where the probabilities of the row begin */
+export const decidedClass = ({ positive, threshold }: Decision, shares: ArrayLike<number>, start = 0): number =>
+  shares[start + positive]! >= threshold ? positive : 1 - positive
+
 export interface AnsweredFile {
   readonly file: MediaFile
   readonly extent?: Extent
@@ -87,7 +99,7 @@ export function predictionsOf(answers: Answers): Prediction[] {
     if (answers.labels) return labelPrediction(answers.labels, valuesAt(answers, row))
     if (classes && scores) {
       const shares = probabilitiesAt(answers, row)
-      const best = mostLikely(shares)
+      const best = answers.decision ? decidedClass(answers.decision, shares) : mostLikely(shares)
       // `fromEntries` defines its keys, so a class may be called `__proto__`.
       const probabilities = Object.fromEntries(shares.map((share, at) => [classes[at], share]))
       return { prediction: classes[best]!, probability: shares[best]!, probabilities, ...(isVector && { values: valuesAt(answers, row) }) }

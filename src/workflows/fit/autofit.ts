@@ -30,13 +30,15 @@ import { asPrivateAs } from '../../data/files/as-private-as.ts'
 import type { Reporter } from '../caller.ts'
 import { asScript, scriptChecks, type ScriptOptions } from '../as-script.ts'
 import { tableChecks, type TableSettings } from '../read/reading-settings.ts'
+import { present } from '../../base/present.ts'
+import { balancedAccuracyOf, positiveScores } from '../../estimators/trust/positive-scores.ts'
 import { isTable } from '../../data/is-table.ts'
 import { workerOptionsOf } from '../../data/readers/splits/worker-options.ts'
 import type { FitSettings } from './read-for-fit.ts'
 
 export type { AutofitOptions }
 
-const searchOptions = ['minutes', 'trials', 'estimators', 'metric', 'positive', 'ensemble', 'onProgress'] as const
+const searchOptions = ['minutes', 'trials', 'estimators', 'metric', 'ensemble', 'onProgress'] as const
 
 /** The options of {@link autofit} that apply only to a path. Its rows are then read as by `tutti fit`, with the same notes. */
 type FileOptions = Omit<TableSettings, 'task'> & Pick<ScriptOptions, 'onNote'>
@@ -60,6 +62,8 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
   readonly metric: Search['metric']
   /** The scores of the best model on rows that the search never saw, by metric. It is absent with `test: 0`. */
   readonly testScores?: Readonly<Record<string, number>>
+  /** With the option `threshold`: the probability from which the model predicts the positive class. */
+  readonly threshold?: number
   /** Which rows were held out, such as `by:patient`, and why. */
   readonly split: SplitFacts
   /** How the model compares with the simplest baseline on those rows. */
@@ -74,11 +78,14 @@ export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positi
   explain(rows: RawRows, options?: Partial<ExplainOptions>): Promise<Explanation>
 }
 
-/** The result of {@link autofit} for one estimator. `testScores` has the accuracy, or `r2`, `rmse` and `mae`. */
-export type OneEstimatorResult = Pick<AutofitResult, 'model' | 'testScores' | 'split' | 'verdict' | 'warnings' | 'stages' | 'explain'>
+/** The result of {@link autofit} for one estimator. Without probabilities, `testScores` lacks the metrics that need them. */
+export type OneEstimatorResult = Pick<
+  AutofitResult,
+  'model' | 'testScores' | 'positive' | 'threshold' | 'split' | 'verdict' | 'warnings' | 'stages' | 'explain'
+>
 
 /** The options of a search or of one estimator, for another task than predicting the target. */
-type TaskOptions<Task> = Omit<AutofitOptions, 'weight' | 'positive'> & { readonly task: Task; readonly estimator?: string }
+type TaskOptions<Task> = Omit<AutofitOptions, 'weight' | 'positive' | 'threshold'> & { readonly task: Task; readonly estimator?: string }
 
 /** The result for such a task. Only a search has a leaderboard. */
 type TaskResult<Model, Kept extends keyof AutofitResult = never> = { readonly model: Model } & Pick<
@@ -97,6 +104,7 @@ const known: KnownOptions = {
   set: kinds.object,
   metric: kinds.text,
   positive: { expected: 'the name of a class', fits: (name) => ['string', 'number', 'boolean'].includes(typeof name) },
+  threshold: true,
   ensemble: kinds.flag,
   estimator: kinds.text,
   refit: kinds.flag,
@@ -223,14 +231,15 @@ async function fitTable(
     model: fit.complete,
     split: splitFacts(parts.rule),
     verdict: fit.verdict,
+    ...present({ positive: fit.positive, threshold: fit.threshold?.value }),
     warnings,
     stages: clock.times(),
     ...(testScores && { testScores }),
     ...(options.task !== 'links' && { explain: explainRows }),
   }
   if (!search) return result
-  const { leaderboard, metric, positive, skipped, tried, run } = search
-  return { ...result, leaderboard, metric, positive, skipped, tried, run }
+  const { leaderboard, metric, skipped, tried, run } = search
+  return { ...result, leaderboard, metric, skipped, tried, run }
 }
 
 function asksForForecast(options: object): options is ForecastOptions {
@@ -239,10 +248,20 @@ function asksForForecast(options: object): options is ForecastOptions {
 }
 
 /** Unlike the result of a search, one estimator may have no probabilities, which most metrics need. */
-async function testScoresOf({ parts: { test, weights }, scored, scores, order, search }: Fitted): Promise<AutofitResult['testScores']> {
+async function testScoresOf({
+  parts: { test, weights },
+  scored,
+  scores,
+  sample,
+  order,
+  positive,
+}: Fitted): Promise<AutofitResult['testScores']> {
   if (order) return (await import('../../estimators/trust/order-scores.ts')).scoresById(order)
   if (!test || !scores) return undefined
-  return search || scores.task === 'values'
-    ? scoresOn(scored, test, scores, search?.positive, weights?.forFit.test)
-    : { accuracy: scores.accuracy }
+  const all =
+    scores.task === 'values' || sample?.areProbabilities ? await scoresOn(scored, test, scores, positive, weights?.forFit.test) : {}
+  if (scores.task === 'values') return all
+  // These follow the threshold of the model, if it has one.
+  const { positive: _, ...ofPositive } = positiveScores(scores, positive) ?? {}
+  return { ...all, accuracy: scores.accuracy, balancedAccuracy: balancedAccuracyOf(scores), ...ofPositive }
 }

@@ -88,6 +88,7 @@ export async function fitBest(workflow: Workflow, how: AutofitOptions, embedded?
     scored,
     seconds,
     search: { ...found, facts },
+    fitOn: (rows, weights) => fitChosen(choice, rows, weights, how),
     async refit() {
       const need = (seconds * parts.all.rows) / parts.train.rows
       // The forecast of the time can be wrong.

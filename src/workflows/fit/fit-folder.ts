@@ -230,8 +230,8 @@ export class FitFolder {
 
   /** The options that decide which model is fitted. */
   #script(): string {
-    const { estimator, set, split, test, seed, embed, embedColumns, weight, task, within } = this.#options
-    return JSON.stringify({ estimator, set, split, test, seed, embed, embedColumns, weight, task, within })
+    const { estimator, set, split, test, seed, embed, embedColumns, weight, task, within, threshold } = this.#options
+    return JSON.stringify({ estimator, set, split, test, seed, embed, embedColumns, weight, task, within, threshold })
   }
 
   #saveOnnx(model: Pipeline): string | undefined {

@@ -21,7 +21,7 @@ import { endSummaries, onSummarised, type TimedOptions, timeRun } from '../../ru
 import { tell } from '../../run/options/events.ts'
 import { type OpenOptions, openRows, preparedFrom, promisesPrivacy } from '../../run/prepare/open-rows.ts'
 
-interface OneFit {
+export interface OneFit {
   readonly id: string
   readonly estimator: AnyEstimator
   readonly embedded?: Embedded | undefined
@@ -33,7 +33,7 @@ interface OneFit {
 export async function fitOne(
   { parts, refits, folder, listener, early, clock, complete }: Workflow,
   { id, estimator, embedded, openAll }: OneFit,
-  { set: _, ...others }: AutofitOptions,
+  { set: _, positive: _positive, ...others }: AutofitOptions,
 ): Promise<Candidate> {
   const { train, all, weights } = parts
   const how: FitOptions & OpenOptions = { ...others, ...(promisesPrivacy(others) && { [preparedFrom]: openRows(parts.test) }) }
@@ -68,7 +68,9 @@ export async function fitOne(
   if (earlier) folder!.saveFit(complete(pipeline.load(earlier.path)), seconds)
   else if (refits && !isLarge) refit = await early.run(how, fit, fitAll)
   else await fit(how)
-  return { id, name: pipeline.estimator_.constructor.name, scored: pipeline, seconds, refit }
+  const quiet = { ...unrecorded(how), onEvent: undefined }
+  const fitOn: Candidate['fitOn'] = (rows, sampleWeight) => pipeline.clone().fit(rows, present({ ...quiet, sampleWeight }))
+  return { id, name: estimator.constructor.name, scored: pipeline, seconds, fitOn, refit }
 }
 
 function timed(options: FitOptions, clock: StageClock): FitOptions & TimedOptions {
@@ -85,7 +87,7 @@ function timed(options: FitOptions, clock: StageClock): FitOptions & TimedOption
 /** Checks whether one estimator could be fitted on `factor` times the rows of `first`. @throws {MemoryError} if not */
 export async function requireRoom(first: Dataset, factor: number, options: WorkflowOptions): Promise<void> {
   const { embed, embedColumns, device, precision, ...ofFit } = options
-  const { estimator: id, set, split, test = 0, refit, weight: _, workers = 1, ...how } = ofFit
+  const { estimator: id, set, split, test = 0, refit, weight: _, threshold, positive, workers = 1, ...how } = ofFit
   if (id === undefined) return
   const sample = holdOut(first, { split: isAutomatic(split) ? 'random' : split }).all
   const { estimator, task } = chooseEstimator(id, sample, set, how.seed)

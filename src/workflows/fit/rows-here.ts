@@ -1,7 +1,8 @@
 import { givenWorkers, memoryOf } from '../../run/launch/spread.ts'
 import { atMostWorkers } from '../../estimators/at-most-workers.ts'
 import { largeModelNote } from '../../estimators/automl/search-budget.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
+import { shown } from '../../base/option-checks.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { embedAhead, embeddedOf } from '../../data/preprocessing/embedding/embed-ahead.ts'
 import { Encoder } from '../../data/preprocessing/embedding/encoder.ts'
@@ -9,10 +10,13 @@ import { holdOut } from '../../estimators/model-selection/hold-out.ts'
 import { withWeights } from '../../estimators/model-selection/row-weights.ts'
 import { chooseEstimator } from '../../estimators/choose-estimator.ts'
 import { fitBest } from './fit-best.ts'
-import { fitOne } from './fit-one.ts'
+import { fitOne, type OneFit } from './fit-one.ts'
 import { judge } from './judge.ts'
 import { noteSerialNumbers, withSerialNumbers } from './serial-numbers.ts'
-import type { RowPlace, Workflow, WorkflowOptions } from './workflow.ts'
+import { positiveClass } from '../../estimators/automl/search-metrics.ts'
+import { parseGoal, type ThresholdGoal } from '../../estimators/trust/threshold-goal.ts'
+import { promisesPrivacy } from '../../run/prepare/open-rows.ts'
+import type { AutofitOptions, Candidate, RowPlace, Workflow, WorkflowOptions } from './workflow.ts'
 import { withHostWorkers } from '../../estimators/automl/search-models.ts'
 import { requireNoPlaceholders } from '../../estimators/trust/extreme-values.ts'
 
@@ -24,6 +28,12 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
   const task = one?.task ?? (table.classes ? 'classes' : 'values')
   if (task === 'nothing' && split !== undefined)
     throw new ConfigError(`split: ${id} predicts no target, so no rows are held out (leave out the option)`)
+  if (task === 'classes' && table.classes?.length === 1)
+    throw new DataError(
+      `fit: all rows of ${table.name} are of class ${shown(table.classes[0])} — expected at least two classes (check the target, and add other rows)`,
+    )
+  const goal = goalOf(table, options, one?.estimator)
+  const positive = task === 'classes' || options.positive !== undefined ? positiveClass(table, options.positive) : undefined
   return {
     table,
     task,
@@ -35,11 +45,12 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
     },
     async fit(workflow, given) {
       const { embedded, encoder } = await settleColumns(workflow, options)
-      if (!one) return { ...(await fitBest(workflow, withHostWorkers(given, table), embedded)), encoder: encoder?.facts.origin }
-      const how = { ...given, workers: given.workers ?? 'auto' }
-      const warning = largeModelNote(one.id, workflow.parts.all, memoryOf(how))
-      if (warning) workflow.listener.onNote(warning)
-      return { ...(await fitOne(workflow, { ...one, embedded }, how)), encoder: encoder?.facts.origin }
+      const candidate = one
+        ? await fitEstimator(workflow, { ...one, embedded }, given)
+        : await fitBest(workflow, withHostWorkers(given, table), embedded)
+      const fitted = { ...candidate, positive, encoder: encoder?.facts.origin }
+      if (goal === undefined) return fitted
+      return await (await import('./with-threshold.ts')).withThreshold(workflow, fitted, { goal, positive: positive!, seed: seed ?? 1 })
     },
     judge(workflow, candidate) {
       // Each thread would need its own copy of an encoder, and the memory plan does not count copies of the model.
@@ -47,6 +58,26 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
       return judge(workflow, candidate, table, isAlone ? {} : atMostWorkers(workers ?? Infinity, { workers: 'auto' }))
     },
   }
+}
+
+function fitEstimator(workflow: Workflow, one: OneFit, given: AutofitOptions): Promise<Candidate> {
+  const how = { ...given, workers: given.workers ?? 'auto' }
+  const warning = largeModelNote(one.id, workflow.parts.all, memoryOf(how))
+  if (warning) workflow.listener.onNote(warning)
+  return fitOne(workflow, one, how)
+}
+
+/** @throws {ConfigError} if the option `threshold` does not suit the table or the estimator */
+function goalOf({ classes }: Dataset, options: WorkflowOptions, estimator: object | undefined): ThresholdGoal | undefined {
+  if (options.threshold === undefined) return undefined
+  const goal = parseGoal(options.threshold)
+  const fault = (what: string, expected: string): ConfigError => new ConfigError(`threshold: ${what} — expected ${expected}`)
+  if (classes?.length !== 2)
+    throw fault(`the target has ${classes ? `${classes.length} classes` : 'no classes'}`, 'two (leave out the option)')
+  if (estimator && !('predictProba' in estimator && 'classes_' in estimator))
+    throw fault(`${options.estimator} gives no probabilities of classes`, 'one such as logistic-regression (or let a search choose)')
+  if (typeof goal !== 'number' && promisesPrivacy(options)) throw fault('more fits would spend more privacy', 'a fixed one, such as 0.3')
+  return goal
 }
 
 /** Tells the listener how the columns are used, and embeds those of free text. */

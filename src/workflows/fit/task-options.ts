@@ -5,8 +5,8 @@ import type { WorkflowOptions } from './workflow.ts'
 import { requireDeviceChoice } from '../../nn/device-choice.ts'
 
 const tasks = {
-  ranking: { learns: 'values', model: 'a regressor', heldOut: 'queries', refused: ['weight'] },
-  links: { learns: 'classes', model: 'a classifier', heldOut: 'edges', refused: ['weight', 'embed', 'positive'] },
+  ranking: { learns: 'values', model: 'a regressor', heldOut: 'queries', refused: ['weight', 'threshold'] },
+  links: { learns: 'classes', model: 'a classifier', heldOut: 'edges', refused: ['weight', 'embed', 'positive', 'threshold'] },
 } as const
 
 /** @throws {ConfigError} for an option that does not suit `task`, or a GPU without an encoder */

@@ -11,6 +11,8 @@ import type { FitFiles, FitFolder } from './fit-folder.ts'
 import type { Judgement } from './judge.ts'
 import type { StageClock, StageTime } from '../../base/stage-clock.ts'
 import type { DeviceChoice } from '../../nn/device-choice.ts'
+import type { ThresholdGoal } from '../../estimators/trust/threshold-goal.ts'
+import type { Threshold } from '../../estimators/trust/threshold-text.ts'
 import type { RowRules } from '../../data/row-rules.ts'
 import type { Answerer, answerer } from '../../nn/inference/answerer.ts'
 
@@ -25,6 +27,11 @@ export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'see
   readonly embedColumns?: readonly string[] | undefined
   /** The column with the weight of each row in the fits and the scores. It is not a feature (default: equal weights). */
   readonly weight?: string | undefined
+  /**
+   * For two classes: the model predicts the class `positive` from a threshold on, which the folds choose for this goal, such as
+   * `{ precision: 0.5 }`, `{ cost: [1, 20] }` or `'f1'` (default: it predicts the more likely class).
+   */
+  readonly threshold?: ThresholdGoal | string | undefined
   /** Whether the model that was scored is fitted again on all rows (default: true). */
   readonly refit?: boolean | undefined
 }
@@ -43,7 +50,7 @@ export interface WorkflowOptions extends AutofitOptions {
 
 /** The stages of the workflow, in their order. A stage ends when the next one begins. */
 export type Stage =
-  | { readonly name: 'embed' | 'search' | 'importances' }
+  | { readonly name: 'embed' | 'search' | 'threshold' | 'importances' }
   | { readonly name: 'searched'; readonly found: Found }
   /** `refitRows` is present if a fit on that many rows will follow. */
   | { readonly name: 'fit' | 'refit'; readonly rows: number; readonly refitRows?: number | undefined }
@@ -112,6 +119,11 @@ export interface Candidate {
   readonly search?: Found & { readonly facts: object }
   /** The encoder of `embed`. */
   readonly encoder?: Origin | undefined
+  readonly threshold?: Threshold
+  /** The one of two classes that the user has named, or else the rarer one. */
+  readonly positive?: string | undefined
+  /** Fits the same model on other rows, without a record. */
+  readonly fitOn?: (rows: Dataset, weights: Float64Array | undefined) => Promise<Pipeline>
   /** Fits the same model on all rows. */
   refit(): Promise<Pipeline>
 }

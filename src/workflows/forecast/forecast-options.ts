@@ -7,6 +7,7 @@ import { type Errors, metrics } from '../../estimators/forecast/scores.ts'
 /** The other options of `autofit` that do not apply to forecasts. */
 export const notForForecasts = [
   'positive',
+  'threshold',
   'split',
   'test',
   'refit',

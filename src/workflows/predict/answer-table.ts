@@ -5,7 +5,7 @@ import { upTo } from '../../base/up-to.ts'
 import { findCategory } from '../../data/spellings.ts'
 import { type FilledColumn, mapCells } from '../../data/tables/cells.ts'
 import { type Column, distinctColumns } from '../../data/tables/columns.ts'
-import { type Answers, predictionsOf, probabilitiesOfAll, shortest, toDigits } from '../../nn/inference/prediction.ts'
+import { type Answers, decidedClass, predictionsOf, probabilitiesOfAll, shortest, toDigits } from '../../nn/inference/prediction.ts'
 import type { Opened } from './open-answerer.ts'
 import type { Finding } from '../../data/media/targets/target-kind.ts'
 import { alikeFinder } from '../../data/readers/alike-classes.ts'
@@ -77,7 +77,7 @@ function classColumns(answers: Answers, classes: Classes, { top = 1, probability
   const { rows, scores } = answers
   const all = scores || probabilityOf !== undefined ? probabilitiesOfAll(answers) : []
   const type = typeof classes[0] === 'number' ? (classes.every(Number.isSafeInteger) ? 'integer' : 'number') : 'text'
-  const table = (scores ? bestClasses(all, rows, top) : [onlyClass(answers)]).flatMap(({ codes, shares }, k): FilledColumn[] => {
+  const table = (scores ? bestClasses(all, answers, top) : [onlyClass(answers)]).flatMap(({ codes, shares }, k): FilledColumn[] => {
     const place = k === 0 ? '' : k + 1
     const best = { column: { name: `class${place}`, type, predicted: 'class' }, cells: { values: [...classes, null], codes } } as const
     if (!shares) return [best]
@@ -96,16 +96,21 @@ function onlyClass({ values, classes = [], probability = [] }: Answers): Choice 
   return { codes, shares: shares.every(Number.isNaN) ? undefined : shares }
 }
 
-/** The `top` most likely classes of each row. Ties go to the first class. */
-export function bestClasses(probabilities: ArrayLike<number>, rows: number, top: number): Choice[] {
+/** The `top` most likely classes of each row, unless a threshold decides the first. Ties go to the first class. */
+export function bestClasses(
+  probabilities: ArrayLike<number>,
+  { rows, decision }: Pick<Answers, 'rows' | 'decision'>,
+  top: number,
+): Choice[] {
   const width = probabilities.length / rows
   const left = new Float64Array(probabilities)
-  return upTo(Math.min(top, width)).map(() => {
+  return upTo(Math.min(top, width)).map((place) => {
     const codes = new Int32Array(rows)
     const shares = new Float64Array(rows)
     for (let row = 0, start = 0; row < rows; row++, start += width) {
       let best = start
       for (let at = start + 1; at < start + width; at++) if (left[at] > left[best] || left[best] === -Infinity) best = at
+      if (decision && place === 0) best = start + decidedClass(decision, left, start)
       codes[row] = best - start
       shares[row] = left[best]
       left[best] = -Infinity

@@ -87,6 +87,9 @@ export class FitDisplay implements WorkflowListener, Disposable {
           throw new AbortError(`interrupted before the model was scored; ${stage.path} is the model, ${fitted}`)
         return
       }
+      case 'threshold':
+        this.#progress = lateProgress(output, { title: 'choosing the threshold', unit: 'folds' })
+        return
       case 'importances':
         this.#progress = lateProgress(output, { title: 'feature importances', unit: 'columns' })
     }

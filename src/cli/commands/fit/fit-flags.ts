@@ -17,6 +17,7 @@ export interface FitFlags extends FolderFlags, GroupFlags, DeviceChoice, Readonl
   readonly trials?: number
   readonly metric?: string
   readonly positive?: string
+  readonly threshold?: string
   readonly ensemble?: boolean
   readonly task?: string
   readonly within?: string

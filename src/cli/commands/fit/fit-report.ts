@@ -21,6 +21,7 @@ import { leaderboardText } from './leaderboard-text.ts'
 import { stagesText } from '../../../base/stage-clock.ts'
 import { type OrderScores, scoreDigits } from '../../../estimators/trust/order-scores.ts'
 import { heldOutText, reasonText, splitFacts } from '../../../estimators/model-selection/split-rule.ts'
+import { thresholdText } from '../../../estimators/trust/threshold-text.ts'
 import { contentsOf } from '../../../estimators/model-contents.ts'
 import { orderFacts, scoreFacts, weightedPairs } from '../../../workflows/evaluate/score-facts.ts'
 
@@ -55,12 +56,22 @@ export function printFit(fit: Fitted, dir: string, output: Output, task: string 
   const fileText = lines.flatMap(([kind, line]) => (line ? `${kind.padEnd(9)} ${line}` : [])).join('\n')
   const counts = { rows: parts.train.rows, testRows: parts.test?.rows ?? 0, split: splitFacts(parts.rule), seconds, stages: fit.stages }
   const files = { model: model.path, contains, onnx, scores: leaderboard, modelRows, pictures, report: page, dir }
-  const findings = { verdict, drivers, importances, columns, warnings, siteScores, weight: parts.weights?.column }
+  const findings = {
+    verdict,
+    drivers,
+    importances,
+    columns,
+    warnings,
+    siteScores,
+    weight: parts.weights?.column,
+    threshold: fit.threshold?.value,
+  }
   output.result({ estimator: fit.id, task, ...counts, ...facts, ...findings, privacy, encoder, ...files, ...search?.facts }, () =>
     [
       search && leaderboardText(search),
       heading(fit),
       text,
+      fit.threshold && wrapText(shownText(thresholdText(fit.threshold, fit.scores))),
       siteScoreText(fit),
       importanceText(fit),
       verdictText(fit),
@@ -74,7 +85,8 @@ export function printFit(fit: Fitted, dir: string, output: Output, task: string 
 
 function resultSection(fit: Fitted, isJson: boolean): Section {
   if (fit.order) return { text: orderText(fit.order), facts: orderFacts(fit.order) }
-  if (fit.scores) return { text: scoreText(fit.scores, fit.parts.weights !== undefined), facts: isJson ? scoreFacts(fit.scores) : {} }
+  if (fit.scores)
+    return { text: scoreText(fit.scores, fit.parts.weights !== undefined), facts: isJson ? scoreFacts(fit.scores, fit.positive) : {} }
   return clusterSection(fit)
 }
 

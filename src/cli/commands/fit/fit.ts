@@ -12,7 +12,7 @@ import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { argument, camelCase, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { addSeriesFlags, seriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
@@ -81,6 +81,11 @@ export const addFit: AddCommand = (program, context) => {
     )
     .option('--within <column>', 'for --task ranking: column with the query of each row (default: qid of a LIBSVM file)')
     .option('--weight <column>', 'column with the weight of each row in the fits and the scores; it is not a feature')
+    .option('--positive <class>', 'the one of two classes that precision, recall and --threshold refer to (default: the rarer one)')
+    .option(
+      '--threshold <goal>',
+      'predict that class from the probability that meets a goal: f1, precision:0.5, recall:0.9, cost:1,20 for a false alarm and a miss, or a number',
+    )
     .addOption(pathOption('input', '--embed <model>', 'turn free text into features with a pretrained encoder: hf:NAME or a folder'))
     .option('--embed-columns <a,b>', 'columns for --embed (default: all columns of free text)', (text) =>
       text.split(',').map((name) => name.trim()),
@@ -100,7 +105,6 @@ export const addFit: AddCommand = (program, context) => {
       '--metric <name>',
       'ranks the models: log-loss (default), accuracy, balanced-accuracy, f1, roc-auc or average-precision; for values: rmse (default), mae or r2',
     )
-    .option('--positive <class>', 'the one of two classes that f1 and average-precision score (default: the rarer one)')
     .option('--no-ensemble', 'choose one model, even if an average of several is better')
   addGroupFlags(command)
     .optionsGroup('Record and output:')
@@ -133,8 +137,6 @@ export const addFit: AddCommand = (program, context) => {
       if (flags.within !== undefined && flags.task !== 'ranking')
         throw new ConfigError('--within: it names the queries of a ranking (add --task ranking, or leave it out)')
       if (seriesFlags.some((name) => name in flags)) return (await import('../forecast/fit-series.ts')).fitSeries(flags, command, context)
-      if (flags.positive !== undefined && !['f1', 'averagePrecision'].includes(camelCase(flags.metric ?? '')))
-        throw new ConfigError('--positive: the metric does not score one class — expected --metric f1 or --metric average-precision')
       if (asksForSearch(flags) && (flags.system !== undefined || flags.systemSet?.length))
         throw new ConfigError('--system: a search chooses its own systems — expected one --estimator, and no flag of the search')
       if (flags.embedColumns && flags.embed === undefined)

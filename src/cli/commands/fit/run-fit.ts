@@ -83,9 +83,9 @@ export function reportFit(fit: Fitted, flags: FitFlags, dir: string, output: Out
 /** Converts the flags to options of the workflow. @throws {ConfigError} for an unknown estimator */
 export async function optionsOf(flags: FitFlags, settings: RunSettings): Promise<WorkflowOptions> {
   const { split, test, weight, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
-  const { device, precision } = flags
+  const { device, precision, threshold } = flags
   const set = Object.fromEntries(flags.set ?? [])
-  const given = present({ seed: settings.seed, task: workflowTask(flags), within: flags.within, device, precision })
+  const given = present({ seed: settings.seed, task: workflowTask(flags), within: flags.within, device, precision, positive, threshold })
   const common = { ...spreadOf(settings), ...given, split, test, weight, refit, embed, embedColumns, set }
   const estimators = flags.estimator?.split(',').map((each) => each.trim())
   for (const id of estimators ?? []) estimatorClasses(id)
@@ -96,7 +96,6 @@ export async function optionsOf(flags: FitFlags, settings: RunSettings): Promise
       minutes,
       trials,
       ensemble,
-      positive,
       metric: metric === undefined ? undefined : (camelCase(metric) as MetricId),
     }
   return {

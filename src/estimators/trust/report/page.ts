@@ -21,6 +21,7 @@ import type { Pipeline } from '../../pipeline.ts'
 import type { ColumnUse } from '../column-uses.ts'
 import { type Findings, findingsPage } from './findings.ts'
 import { facts, figure, figures, table } from '../../../report/parts.ts'
+import { type Threshold, thresholdText } from '../threshold-text.ts'
 import { orderTitle } from '../order-scores.ts'
 import type { PageSection, PageSections } from '../../../report/page.ts'
 
@@ -40,6 +41,7 @@ export interface FitReport extends Findings {
   readonly encoder?: object | undefined
   /** The budget for differential privacy that the sites have spent. */
   readonly epsilon?: number | undefined
+  readonly threshold?: Threshold
   readonly restarts?: readonly Restart[]
   readonly search?: (Search & Partial<Pick<Found, 'skipped'>>) | undefined
 }
@@ -58,6 +60,7 @@ export function reportPage(report: FitReport, command: 'fit' | 'run' = 'fit'): s
     fitted,
     sites && `The rows stayed at the sites ${joinWords(sites.map(({ name }) => name))}.`,
     (scores ?? order) && scoredOn(parts),
+    report.threshold && thresholdText(report.threshold, scores),
     epsilon && `The sites used differential privacy at epsilon ${epsilon}, so they could not check for leaks, duplicates or rare classes.`,
     weights && `The rows are weighted by ${weights.column}.`,
     unlabelled && `${unlabelled.text}.`,

@@ -91,7 +91,7 @@ export function addAnswers(tally: Tally, answers: Answers, { targets, weights }:
 
 function predictedOf(answers: Answers): ArrayLike<number> {
   const { rows, values, scores } = answers
-  if (scores) return bestClasses(probabilitiesOfAll(answers), rows, 1)[0].codes
+  if (scores) return bestClasses(probabilitiesOfAll(answers), answers, 1)[0].codes
   return values.length !== rows ? [] : values instanceof Float32Array ? Float64Array.from(values, shortest) : values
 }
 
