@@ -50,6 +50,7 @@ it('prints predictions and reports the rest on standard error, and tutti predict
   expect(stderr).toMatch(/^skipped row 3001 \(line 3002\): a cannot be read — expected a number.*'oops'$/m)
   expect(stderr).toMatch(/^drift at row 20\d\d: .*a new model starts$/m)
   expect(stderr).toMatch(/^3,002 rows \(1 bad\), .* rows\/s, accuracy .* %, window .* %, kappa .*, 1 drift$/m)
+  expect(stderr).toMatch(/^the model is better than always predicting the most frequent class \(accuracy [\d.]+ %\)$/m)
 
   writeFileSync(at('new.csv'), 'id,colour,b,a\nN1,"=a,b",2,1\n')
   const predicted = await tutti('predict', at('run'), at('new.csv'), '--keep', 'id')
@@ -58,10 +59,12 @@ it('prints predictions and reports the rest on standard error, and tutti predict
   expect((await tutti('explain', at('run'))).stderr).toContain('got the model of a stream')
 })
 
-it('counts the rows that it leaves out, and tutti predict names new categories', slow, async () => {
+it('counts the rows that it does not learn, and tutti predict names new categories', slow, async () => {
   const lines = rows.slice(0, 600).map(({ a, colour }, row) => `${colour},shop${row % 60},${row === 300 ? 1e6 : a}\n`)
   writeFileSync(at('shops.csv'), `colour,shop,y\n${lines.join('')}`)
-  expect((await tutti('stream', at('shops.csv'), '--out', at('shops'))).stderr).toContain('leave out 1 row with extreme values')
+  const { stderr } = await tutti('stream', at('shops.csv'), '--out', at('shops'))
+  expect(stderr).toContain('the score counts 1 row with extreme values')
+  expect(stderr).toContain('the model is about as good as always predicting the mean')
   // The stream has seen shop59, although it has no code of its own.
   writeFileSync(at('asked.csv'), 'colour,shop\nRed,shop1\nred,shop59\n')
   expect((await tutti('predict', at('shops'), at('asked.csv'))).stderr).toMatch(/^1 of 2 rows .*: colour has the new category 'Red'$/m)

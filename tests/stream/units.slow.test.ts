@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { rng } from '../../dist/base/rng.js'
 import { HalfSpaceTrees, stream, type StreamPrediction, type StreamSpec } from '../../dist/index.js'
+import { mean } from '../../src/base/statistics.ts'
 import { release } from '../slow.ts'
 
 type Row = { readonly heat: number; readonly wind: number; readonly y: number | string }
@@ -46,10 +47,9 @@ describe.each(Object.entries(tasks))('%s', (name, [rows, spec]) => {
         [30, -9999],
         [2000, 1e6],
       ] as const) {
-        const { score, notes, run } = await learn(rows.with(at, { ...rows[at]!, [column]: value }), spec)
+        const { score, notes } = await learn(rows.with(at, { ...rows[at]!, [column]: value }), spec)
         expect(notes).toEqual([expect.stringContaining(`${column} has the extreme value ${value} in row ${at + 1},`)])
         expect(score, `${column} in row ${at}`).toBeGreaterThan(clean.score - 0.02)
-        if (name === 'values') expect(run.score).toBeGreaterThan(0.95)
       }
   })
 
@@ -117,7 +117,23 @@ it('keeps the range of levels that alternate, of slow waves and of large values 
   expect((await learn(source)).notes.join()).not.toContain('have stopped')
 })
 
-it('counts the rows that it leaves out, and does not take them for drift', async () => {
+it.each<[string, 'heat' | 'y', (at: number) => boolean]>([
+  ['seven large targets', 'y', (at) => at % 400 === 399],
+  ['seven large features', 'heat', (at) => at % 400 === 399],
+  ['a large first target', 'y', (at) => at === 0],
+  ['a burst of large targets', 'y', (at) => at >= 1000 && at < 1015],
+])('scores every row, with %s', async (_, column, isLarge) => {
+  const source = values.slice(0, 3000).map((row, at) => (isLarge(at) ? { ...row, [column]: 5000 + at } : row))
+  const targets = source.map(({ y }) => y)
+  const predicted: number[] = []
+  const onPrediction = ({ row, value }: StreamPrediction) => predicted.push(value ?? mean(targets.slice(0, Math.max(1, row - 1))))
+  const { score } = await stream({ source, target: 'y', fabric: 'virtual', onEvent() {}, onPrediction })
+  const centre = mean(targets)
+  const squaredError = (predict: (at: number) => number): number => mean(targets.map((y, at) => (y - predict(at)) ** 2))
+  expect(score).toBeCloseTo(1 - squaredError((at) => predicted[at]!) / squaredError(() => centre), 6)
+})
+
+it('counts the rows that it does not learn, and does not take them for drift', async () => {
   const exact = noise.map(([heat, wind, c]) => ({ heat, wind, y: 3 * heat + 0.05 * c }))
   const { run } = await learn(exact.with(700, { ...exact[700]!, y: -9999 }).with(3000, { ...exact[3000]!, heat: 1e9 }))
   expect(run).toMatchObject({ drifts: 0, extremeRows: 2 })

@@ -121,10 +121,15 @@ export class StreamDriver {
     await this.#acknowledged
   }
 
-  progress({ score, windowScore, kappa }: Partial<StreamScores>): StreamProgress {
+  progress({ score, windowScore, kappa, baselineScore }: Partial<StreamScores>): StreamProgress {
     const orNull = (value: number | undefined): number | null => (Number.isFinite(value) ? (value as number) : null)
-    const { rows, badRows, drifts } = this.#counts
-    return { rows, badRows, drifts, score: orNull(score), windowScore: orNull(windowScore), kappa: orNull(kappa) }
+    return {
+      ...this.#counts,
+      score: orNull(score),
+      windowScore: orNull(windowScore),
+      kappa: orNull(kappa),
+      baselineScore: orNull(baselineScore),
+    }
   }
 
   modelOf(state: State): StreamModel {

@@ -97,6 +97,8 @@ export interface StreamProgress {
   readonly windowScore: number | null
   /** For classes: Cohen's kappa, which is 0 if the predictions are no better than chance. */
   readonly kappa: number | null
+  /** For classes and values: the score of always predicting the most frequent class, or the mean, of the rows so far. */
+  readonly baselineScore: number | null
 }
 
 /** The events of a stream. Row numbers count from 1. */
@@ -122,7 +124,7 @@ export type StreamEvent =
 /** The result of `stream`: its record, its last state and its model. */
 export interface StreamRun extends RunRecord, StreamProgress {
   readonly model: StreamModel
-  /** For values: the number of rows that were predicted, but neither learned nor scored, because they have an extreme value. */
+  /** For values: the number of rows that were predicted and scored, but not learned, because they have an extreme value. */
   readonly extremeRows: number
   /** `source`: it has no more rows. `rows`: the limit was reached. `output`: its reader has closed it. */
   readonly endedBy: 'source' | 'rows' | 'signal' | 'output'

@@ -237,9 +237,9 @@ async function learn(parts: DriverParts): Promise<StreamRun> {
       shownText(`stream: ${name}, ${stoppedBy}; --bad-rows skip leaves such rows out, and --categorical reads a column as texts`),
     )
   const state = results[0]?.state ?? {}
-  const [score, windowScore, kappa] = ['score', 'windowScore', 'kappa'].map((each) => state[`stream:${each}`]?.values[0] ?? Number.NaN)
+  const scores = ['score', 'windowScore', 'kappa', 'baselineScore'].map((each) => [each, state[`stream:${each}`]?.values[0]])
   const endedBy = isClosed ? 'output' : driver.interruption.signal.aborted ? 'signal' : reader.batch.isComplete ? 'rows' : 'source'
-  const progress = driver.progress({ score: score!, windowScore: windowScore!, kappa: kappa! })
+  const progress = driver.progress(Object.fromEntries(scores))
   const [rows, badRows] = [
     progress.rows - parts.start.rows - (parts.start.openLine?.predicted.length ?? 0),
     progress.badRows - parts.start.badRows,

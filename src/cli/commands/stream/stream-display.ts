@@ -8,6 +8,9 @@ import { createProgress } from '../../terminal/progress.ts'
 import { ofClasses } from '../../../estimators/model-contents.ts'
 import type { Progress } from '../../../workflows/caller.ts'
 
+/** A model differs from the baseline if its errors are smaller or larger by this share. */
+const clearGain = 0.03
+
 /** Replaces the options of `stream` in a message with flags. */
 export function withStreamFlags(text: string): string {
   return withTableFlags(text)
@@ -52,21 +55,31 @@ export class StreamDisplay {
   }
 
   showEnd(run: StreamRun): void {
-    const { rows, badRows, extremeRows, drifts, score, windowScore, kappa, endedBy, dir, summary } = run
+    const { rows, badRows, extremeRows, drifts, score, windowScore, kappa, baselineScore, endedBy, dir, summary } = run
     const seconds = summary.totalSeconds
     this.#progress?.close()
     if (this.#output.json) {
-      this.#output.event({ type: 'end', rows, badRows, extremeRows, drifts, score, windowScore, kappa, endedBy, seconds, dir })
+      const scores = { score, windowScore, kappa, baselineScore }
+      this.#output.event({ type: 'end', rows, badRows, extremeRows, drifts, ...scores, endedBy, seconds, dir })
       return
     }
     const bad = badRows === 0 ? '' : ` (${formatCount(badRows)} bad)`
     const speed = `${formatCount(rows / seconds)} rows/s`
     this.#output.note(`${counted(rows, 'row')}${bad}, ${speed}${this.#scores(run)}, ${counted(drifts, 'drift')}`)
+    if (score !== null && baselineScore !== null) this.#output.note(this.#verdict(score, baselineScore, run.model.classes.length > 0))
     if (extremeRows > 0)
       this.#output.note(
-        `the model and the scores leave out ${counted(extremeRows, 'row')} with extreme values (--set clip=false keeps all rows)`,
+        `the score counts ${counted(extremeRows, 'row')} with extreme values, which the model has not learned (--set clip=false learns all rows)`,
       )
     this.#output.note(`the model and the record are in ${dir}${run.model.classes.length > 0 ? `; the model contains ${ofClasses}` : ''}`)
+  }
+
+  #verdict(score: number, baselineScore: number, hasClasses: boolean): string {
+    // Accuracy and R² are at most 1, so this is the share of the baseline's errors that the model avoids.
+    const gain = (score - baselineScore) / (1 - baselineScore)
+    const relation = gain >= clearGain ? 'better than' : gain <= -clearGain ? 'worse than' : 'about as good as'
+    const baseline = hasClasses ? 'the most frequent class' : 'the mean'
+    return `the model is ${relation} always predicting ${baseline} (${this.#metric} ${formatMetric(this.#metric, baselineScore)})`
   }
 
   #scores({ score, windowScore, kappa }: StreamProgress): string {

@@ -36,7 +36,7 @@ export interface Extreme {
 
 const actionTexts = {
   clipped: 'it is clipped (the system option clip: false keeps it)',
-  skipped: 'the row is not learned or scored (the system option clip: false keeps it)',
+  skipped: 'the row is scored, but not learned (the system option clip: false learns it)',
   forgotten: 'the statistics start again without it',
   narrowed: 'such values have stopped, so the statistics start again, with any model that they have distorted',
   accepted: "such values have become frequent, so they now count as normal (onDrift: 'reset' starts a new model after a change)",

@@ -25,7 +25,7 @@ export class PreparedBlock implements StreamBlock {
   readonly shape: StreamShape
   /** The extreme values to report. A block ends with the row that reveals one in the statistics. */
   extremes: Extreme[] = []
-  /** The number of rows that are neither learned nor scored, because they have an extreme value. */
+  /** The number of rows that are not learned, because they have an extreme value. */
   extremeRows = 0
   readonly #staged: StagedRows
   readonly #clips: boolean

@@ -16,7 +16,7 @@ const youngRows = 200
 /** After many extreme values, the model starts again. A tree that began well stays after this many rows, because its splits still hold. */
 const youngTreeRows = 2000
 
-/** The positions in the counters: rows, classes, drifts, whether a reset is pending, and rows left out for extreme values. */
+/** The positions in the counters: rows, classes, drifts, whether a reset is pending, and rows not learned for extreme values. */
 const [seen, known, drifts, pending, leftOut] = [0, 1, 2, 3, 4] as const
 
 /**
@@ -148,10 +148,13 @@ export class Prequential {
       const hasTarget = !Number.isNaN(target)
       let loss = prediction
       if (task === 'classification') loss = hasTarget ? Number(prediction !== target) : Number.NaN
-      else if (task === 'regression') loss = Number.isNaN(this.#block.targets[row]) ? Number.NaN : Math.abs(prediction - target)
+      else if (task === 'regression') loss = Math.abs(prediction - target)
       else if (task === 'clustering' && prediction >= 0) loss = details[row]
-      if (Number.isNaN(loss)) continue
-      if (hasTarget || task === 'clustering') this.#scores.add(prediction, details[row], target)
+      const hasLoss = !Number.isNaN(loss)
+      const isScored = task === 'clustering' ? hasLoss : hasTarget && (hasLoss || task === 'regression')
+      if (isScored) this.#scores.add(prediction, details[row], target)
+      // A row with an extreme value has no target in the block. It is no sign of drift.
+      if (!hasLoss || (task === 'regression' && Number.isNaN(this.#block.targets[row]))) continue
       if (!(detects && this.#detector.add(loss))) continue
       this.#driftRows[this.#counters[drifts]++ % keptDrifts] = this.rows + row + 1
       if (this.#options.onDrift === 'reset') this.#counters[pending] = 1
@@ -175,7 +178,6 @@ export class Prequential {
     const narrowed = extremes.filter(({ action }) => action === 'narrowed')
     const isGrownTree = this.#code.takes === 'codes and gaps' && this.rows > youngTreeRows && narrowed.every(({ count }) => count > 0)
     if (hasBadStart || (narrowed.length > 0 && !isGrownTree)) this.#reset()
-    if (shape.task === 'regression' && (hasBadStart || narrowed.some(({ column }) => column === target))) this.#scores.sums.fill(0)
   }
 
   /** The detector restarts too, because it would take the errors of the new model for drift. */

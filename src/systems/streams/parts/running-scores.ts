@@ -7,6 +7,8 @@ interface Metric {
   length(classes: number): number
   add(sums: F64, prediction: number, detail: number, target: number): void
   score(sums: F64): number
+  /** The score of the best constant prediction. */
+  baseline?(sums: F64): number
 }
 
 /** The anomaly scores are counted in this many bins. Scores in the same bin count as ties. */
@@ -23,17 +25,25 @@ const metrics: Readonly<Record<StreamTask, Metric>> = {
       if (prediction >= 0) sums[3 + 2 * prediction]++
     },
     score: (sums) => sums[1] / sums[0],
+    baseline(sums) {
+      let most = 0
+      for (let at = 2; at < sums.length; at += 2) most = Math.max(most, sums[at])
+      return most / sums[0]
+    },
   },
   // R². The sums are the squared errors, the mean target, and the squared distances from that mean.
   regression: {
     length: () => 4,
     add(sums, prediction, _, target) {
       const distance = target - sums[2]
-      sums[1] += (prediction - target) ** 2
+      // A row without a prediction has the error of the mean so far. The first row has no such mean.
+      if (!Number.isNaN(prediction)) sums[1] += (prediction - target) ** 2
+      else if (sums[0] > 0) sums[1] += distance ** 2
       sums[2] += distance / ++sums[0]
       sums[3] += distance * (target - sums[2])
     },
     score: (sums) => (sums[3] > 0 ? 1 - sums[1] / sums[3] : Number.NaN),
+    baseline: (sums) => (sums[3] > 0 ? 0 : Number.NaN),
   },
   // The mean squared distance from the centre.
   clustering: {
@@ -71,6 +81,8 @@ export interface StreamScores {
   readonly windowScore: number
   /** For classes: Cohen's kappa of all rows. It is 0 for predictions that are no better than chance. */
   readonly kappa: number
+  /** For classes and values: the score of all rows if each prediction were their most frequent class, or their mean. */
+  readonly baselineScore: number
 }
 
 /** The score of all rows so far, and of the last ones. */
@@ -109,6 +121,7 @@ export class RunningScores {
     const score = this.#metric.score(sums)
     let chance = this.#task === 'classification' ? 0 : Number.NaN
     for (let at = 2; at < sums.length && chance >= 0; at += 2) chance += (sums[at] * sums[at + 1]) / sums[0] ** 2
-    return { score, windowScore: this.#metric.score(some), kappa: (score - chance) / (1 - chance) }
+    const baselineScore = this.#metric.baseline?.(sums) ?? Number.NaN
+    return { score, windowScore: this.#metric.score(some), kappa: (score - chance) / (1 - chance), baselineScore }
   }
 }
