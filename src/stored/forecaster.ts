@@ -20,10 +20,19 @@ function forecasterFrom1({ content: text, ...metadata }: Plain): Plain {
   return { ...metadata, forecaster: JSON.stringify(rules ? { ...content, setup } : unadjustedContent(content)) }
 }
 
+/** The widths of version 2 were calibrated for intervals that do not look for a rise of the noise. */
+function forecasterFrom2(metadata: Plain): Plain {
+  const content = JSON.parse(metadata['forecaster'])
+  return { ...metadata, forecaster: JSON.stringify({ ...content, setup: { ...content.setup, hasSteadyNoise: true } }) }
+}
+
 export const forecasterFormat: Format = {
   kind: 'tutti-forecaster',
-  version: 2,
-  migrations: [{ upTo: 1, migrate: forecasterFrom1 }],
+  version: 3,
+  migrations: [
+    { upTo: 1, migrate: forecasterFrom1 },
+    { upTo: 2, migrate: forecasterFrom2 },
+  ],
   fields: metadataFields,
   Fault: CheckpointError,
 }

@@ -14,6 +14,8 @@ export interface Effects extends ColumnEffects {
 /** Values without their effects. They are NaN at the indices in `wild` and `closed`, so even the last may be unknown. */
 export interface Adjusted {
   readonly values: Float64Array
+  /** The same values, but with the wild ones. */
+  readonly withWild: Float64Array
   readonly wild: ReadonlySet<number>
   readonly closed: ReadonlySet<number>
 }
@@ -28,13 +30,12 @@ export function effectsOf(past: Past, frame: Frame, length = past.values.length 
 export function adjust(past: Past, { factors, shifts, days }: Effects, first = 0): Adjusted {
   const given = past.values.subarray(first)
   const closed = closedTimes(given, weekOf(past))
-  const values = given.map((value, index) => {
+  const withWild = given.map((value, index) => {
     const at = first + index
     return closed.has(index) || factors[at] === 0 ? Number.NaN : (usualValue(value, days.get(at)) - shifts[at]) / factors[at]
   })
-  const wild = new Set(wildValues(values, past.seasons))
-  for (const index of wild) values[index] = Number.NaN
-  return { values, wild, closed }
+  const wild = new Set(wildValues(withWild, past.seasons))
+  return { values: withWild.map((value, index) => (wild.has(index) ? Number.NaN : value)), withWild, wild, closed }
 }
 
 function usualValue(value: number, day: DayEffect | undefined): number {

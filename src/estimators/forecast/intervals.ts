@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { sumOf } from '../../base/sums.ts'
 import { normalQuantile } from '../../data/preprocessing/distributions.ts'
-import { truthOf } from './adjust.ts'
+import { truthOf, wildOf } from './adjust.ts'
 import { outlookOf, withinBounds } from './outlook.ts'
 import { type Frame, meanOver, type Past, quantileOver } from './past.ts'
 import type { Window } from './windows.ts'
@@ -32,11 +32,12 @@ export function calibrate(windows: readonly Window[], paths: readonly number[][]
   })
   const growth = growthOf(errors, frame.horizon)
   const scaled = windows.flatMap(({ values, series }, at) => {
+    const wild = wildOf(series, frame)
     // Early windows count less, because their models had less history, and the noise may have changed since.
     const weight = (values.length / series.values.length) ** 3
-    return errors[at].map((error, step) => ({ error: error / (step + 1) ** growth, weight }))
+    return errors[at].map((error, step) => ({ error: error / (step + 1) ** growth, weight, isWild: wild.has(values.length + step) }))
   })
-  const percentiles = percentilesOf(scaled.filter(({ error }) => Number.isFinite(error)))
+  const percentiles = percentilesOf(scaled)
   const count = independentErrors(windows, paths, frame)
   const width = (percent: number): number => {
     const seen = percentiles[percent] ?? normalWidth(percent)
@@ -45,12 +46,15 @@ export function calibrate(windows: readonly Window[], paths: readonly number[][]
   return { growth, percentiles: Array.from({ length: 100 }, (_, percent) => width(percent)) }
 }
 
-/** The weighted percentiles from 0 on. */
-function percentilesOf(errors: { error: number; weight: number }[]): number[] {
+/** The weighted percentiles from 0 on. A wild value counts as the largest of the other errors, because its own size may be a fault. */
+function percentilesOf(all: readonly { error: number; weight: number; isWild: boolean }[]): number[] {
+  const tame = all.filter(({ error }) => Number.isFinite(error)).sort((a, b) => a.error - b.error)
+  if (tame.length === 0) return []
+  const errors = [...tame, ...all.filter(({ isWild }) => isWild).map(({ weight }) => ({ error: tame.at(-1)!.error, weight }))]
   const total = sumOf(errors.map(({ weight }) => weight))
   const percentiles: number[] = []
   let below = 0
-  for (const { error, weight } of errors.sort((a, b) => a.error - b.error)) {
+  for (const { error, weight } of errors) {
     below += weight
     while (percentiles.length < (100 * below) / total) percentiles.push(error)
   }

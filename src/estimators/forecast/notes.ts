@@ -18,7 +18,7 @@ export function wildNotes(all: readonly Series[], frame: Frame, isNew = (_series
     ({ series, at }) => `${formatShort(series.values[at])} at ${textAt(series.timeline, series.start + at)}${within(series)}`,
   )
   const hint = found[0].age === 1 ? ' (if a new level has begun, forecasts follow it after at most four values)' : ''
-  return [`the models and scores ignore ${counted(found.length, 'wild value')}, far from all others: ${listed(names)}${hint}`]
+  return [`the models and their errors ignore ${counted(found.length, 'wild value')}, far from all others: ${listed(names)}${hint}`]
 }
 
 /** Names the known columns and the holidays that can have no effect. */

@@ -58,7 +58,8 @@ export function lookAhead(past: Past, effects: Effects, frame: Frame): Outlook {
   const { values, wild } = adjusted
   const tame = past.values.subarray(first).map((value, at) => (wild.has(at) ? Number.NaN : value))
   const borrowed = fitWithSharedWeek(past, values, frame)
-  const fit = borrowed ?? localFit(values, [...new Set([season, weekOf(past)])], horizon)
+  const withWild = frame.hasSteadyNoise ? undefined : adjusted.withWild
+  const fit = borrowed ?? localFit(values, [...new Set([season, weekOf(past)])], horizon, withWild)
   const trust = borrowed ? fit.loudness.map(() => 0) : trustIn(values, past, fit.loudness)
   const steps = upTo(horizon).map((step) => effectAt(step, past, effects, adjusted))
   return {

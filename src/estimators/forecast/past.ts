@@ -38,6 +38,8 @@ export interface Frame {
   readonly bounds?: { readonly min?: number | undefined; readonly max?: number | undefined } | undefined
   /** If present, the models continue the values as they are, with all effects and wild values. See `unadjustedOutlook`. */
   readonly unadjusted?: { readonly lag: number }
+  /** If true, the intervals do not look for a rise of the noise. */
+  readonly hasSteadyNoise?: boolean
 }
 
 /** The position of the last value. */

@@ -13,7 +13,7 @@ export type Errors = Readonly<Record<(typeof metrics)[number], number>>
 
 /** The scores of a model on windows that neither fitted nor chose it. */
 export interface ForecastScores {
-  /** `coverage` is the share of the true values within the 80 % intervals. */
+  /** `coverage` is the share of the true values within the 80 % intervals. Unlike the errors, it counts wild values. */
   readonly testScores: Errors & { readonly coverage: number }
   /** The errors of the seasonal naive forecast on the same windows. */
   readonly baselineScores: Errors
@@ -72,6 +72,17 @@ function periodOf(windows: readonly Window[]): { from: string; to: string; steps
   return { from: textAt(first.timeline, first.origin + 1), to: textAt(last.timeline, last.origin + last.truth.length), steps }
 }
 
+/** The share of all true values, including the wild ones, that are within their intervals. */
+function coverageOf(windows: readonly Window[], paths: readonly number[][], frame: Frame & Calibration): number {
+  const hits = windows.flatMap((window, at) => {
+    const bands = bandsOf(window, paths[at], frame)
+    return Array.from(window.truth, (truth, step) =>
+      Number.isNaN(truth) ? truth : Number(truth >= bands[step].lower && truth <= bands[step].upper),
+    )
+  })
+  return meanOver(hits.length, (at) => hits[at])
+}
+
 /** Compares forecasts with the seasonal naive ones and with the last value, and checks their intervals. */
 export function judge(
   windows: readonly Window[],
@@ -81,8 +92,7 @@ export function judge(
 ): ForecastScores {
   const naive = windows.map((window) => outlookOf(window, frame).naive)
   const [own, baselineScores] = [errorsOf(windows, paths, frame), errorsOf(windows, naive, frame)]
-  const bands = windows.map((window, at) => bandsOf(window, paths[at], frame))
-  const coverage = meanOfAll(windows, frame, (truth, at, step) => Number(truth >= bands[at][step].lower && truth <= bands[at][step].upper))
+  const coverage = coverageOf(windows, paths, frame)
   const { from, to, steps } = periodOf(windows)
   const tested = { windows: windows.length, from, to }
   // For a series without a real season, such as a price, the last value is harder to beat.

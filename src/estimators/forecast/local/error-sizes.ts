@@ -1,6 +1,7 @@
 /** Learns from the errors of exponential smoothing how the noise of a series depends on its level and on the point of its season. */
 import { sumOf } from '../../../base/sums.ts'
 import { meanOver, quantileOver, usualChange } from '../past.ts'
+import { errorsSinceRise } from './risen-noise.ts'
 import type { Smoothed } from './smoothing.ts'
 
 /** The expected errors of each future step. */
@@ -11,8 +12,13 @@ export interface ErrorSizes {
   readonly loudness: number[]
 }
 
-/** @param values - Near 1 in size @param terms - The number of seasonal terms that were fitted to these values */
-export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smoothed, period: number, terms: number): ErrorSizes {
+/**
+ * @param values - Near 1 in size
+ * @param terms - The number of seasonal terms that were fitted to these values
+ * @param withWild - The same values with the wild ones. Without them, the noise counts as steady.
+ */
+export function errorSizes(values: Float64Array, fit: Smoothed, period: number, terms: number, withWild?: Float64Array): ErrorSizes {
+  const { predicted, alpha, beta } = fit
   const { length } = values
   const errors = withoutShocks(
     values.map((value, at) => Math.abs(value - predicted[at])),
@@ -28,7 +34,10 @@ export function errorSizes(values: Float64Array, { predicted, alpha, beta }: Smo
     period,
   )
   const sizes = byLevel.map((size, at) => size * factors[at % period])
-  const recent = (count: number): number => meanOver(Math.min(length, count), (ago) => errors[length - 1 - ago] / sizes[length - 1 - ago])
+  const tame = errors.map((error, at) => error / sizes[at])
+  const full = withWild?.map((value, at) => Math.abs(value - predicted[at]) / sizes[at])
+  const current = (full && errorsSinceRise(tame, full)) ?? tame
+  const recent = (count: number): number => meanOver(Math.min(current.length, count), (ago) => current[current.length - 1 - ago])
   const memories = [Math.max(period, 14), Math.max(3 * period, 56), length]
   // Errors on the fitted values are too small, most of all in short series.
   const noise = meanOver(memories.length, (at) => recent(memories[at])) * Math.sqrt(length / Math.max(1, length - terms - 2))
