@@ -53,7 +53,7 @@ describe('on noise', () => {
   }
 
   it('a forest gets no more praise than chance allows', () => praised('forest'))
-  slow.it.each(['neighbours', 'search', 'network'] as const)('%s gets no more praise than chance allows', praised)
+  it.each(['neighbours', 'search', 'network'] as const)('%s gets no more praise than chance allows', slow, (name) => praised(name))
 })
 
 it.each(kinds.filter((kind) => !kind.includes('walk')))('a signal among %s gets the score of fresh rows', async (kind) => {
@@ -148,14 +148,14 @@ describe('a run', () => {
 
   it('fails if its loss has exploded', async () => {
     const file = write('lines.csv', relatedRows['sorted ids']!.draw({ seed: 1, task: 'values', signal: 2 }))
-    const failed = await tutti('run', '--data', file, '--lr', '100', '--epochs', '3', '--out', 'exploded')
+    const failed = await tutti('run', '--data', file, '--learning-rate', '100', '--epochs', '3', '--out', 'exploded')
     expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the loss has grown from') })
   })
 
   it('stops if the labels are the tokens', async () => {
     const tokens = Int32Array.from({ length: 40 * 8 }, (_, at) => (at * 7) % 11)
-    const rows = data.fromArrays({ features: tokens, target: tokens, shape: [40, 8] })
-    const model = nn.models.transformerLm({ vocabulary: 11, steps: 8, width: 8, heads: 1, layers: 1 })
+    const rows = data.fromArrays({ features: tokens, target: tokens, shape: [40, 8], targetWidth: 8 })
+    const model = nn.transformerLm({ vocabulary: 11, steps: 8, width: 8, heads: 1, layers: 1 })
     await expect(train({ model, data: rows, optimizer: optim.adam(), until: { steps: 1 } })).rejects.toThrow('the labels equal the input')
   })
 })

@@ -113,13 +113,11 @@ it('names a new head, also if the old one had the same name', slow, async () => 
   expect((await returnedState())['head.weight']!.shape).toEqual([7, 6])
 })
 
-it.each([
-  [0, [expect.stringContaining('the labels equal the input input_ids')]],
-  [1, []],
-])('warns only of unshifted labels: a shift of %i', slow, async (shift, expected) => {
+it.each([0, 1])('refuses only unshifted labels: a shift of %i', slow, async (shift) => {
   const { model, features, dataset } = open('llama')
   const tokenAt = (row: number, step: number) => (step < 6 && features[12 * row + step]) || -100
   const values = Int32Array.from({ length: rows * 6 }, (_, i) => tokenAt(Math.floor(i / 6), (i % 6) + shift))
   const labelled = { ...dataset, target: { dtype: 'int32', shape: [rows, 6], values } as const }
-  expect(await takeSteps({ model, dataset: labelled }, 'solo', 'cross-entropy')).toEqual(expected)
+  const notes = await takeSteps({ model, dataset: labelled }, 'solo', 'cross-entropy').catch((error: Error) => error.message)
+  expect(notes).toEqual(shift === 0 ? expect.stringContaining('the labels equal the input input_ids') : [])
 })

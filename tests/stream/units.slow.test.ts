@@ -86,7 +86,7 @@ describe.each(Object.entries(tasks))('%s', (name, [rows, spec]) => {
 })
 
 it('never gets used to an error code', async () => {
-  const { score, notes } = await learn(values.map((row, at) => (at % 100 === 99 && at < 3500 ? { ...row, heat: -9999 } : row)))
+  const { score, notes } = await learn(values.map((row, at) => (at % 100 === 99 && at < 3500 ? { ...row, heat: -8888 } : row)))
   expect([score > 0.95, notes.length]).toEqual([true, 4])
 })
 

@@ -3,8 +3,6 @@ import { kinds, requireOptions } from '../../base/option-checks.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
-import { personColumns } from '../../data/preprocessing/persons.ts'
-import { tableOf } from '../../data/preprocessing/table.ts'
 import { classCounts, hasClassPerRow } from '../../data/rows/class-counts.ts'
 import { setFoldRule } from '../../data/rows/fold-rule.ts'
 import { countRows, groupRows, groupSizes, lastRows, scoredGroups } from '../../data/rows/held-out-rows.ts'
@@ -104,9 +102,8 @@ function marked(data: Dataset, rule: SplitRule): Dataset {
   if (rule.kind === 'distinct') return withGroups(own, copyKeys(data))
   if (rule.column === undefined) return setFoldRule(own, rule.kind === 'last' && isInOrder(data, rule.time) ? 'time' : undefined)
   const at = placeOf(data, rule.column, 'split')
-  if (rule.reason === undefined) return withGroups(withoutColumn(own, at), columnOf(data.features, at))
-  // New rows may belong to known groups, such as shops, after all. So the model may still learn those, unless they are persons.
-  return personColumns(tableOf(data)).includes(at) ? withGroups(own, columnOf(data.features, at)) : setFoldRule(own, undefined)
+  // Only a column that the user has named is removed. One that tutti has chosen may be a measure, such as the height of each patient.
+  return withGroups(rule.reason === undefined ? withoutColumn(own, at) : own, columnOf(data.features, at))
 }
 
 function isInOrder(data: Dataset, time: string | undefined): boolean {
@@ -126,7 +123,7 @@ function heldOutParts(all: Dataset, rule: SplitRule, count: number, seed: number
   }
   if (rule.kind !== 'last') return asHeldOut(all, sidesOf(all, wholeGroups(all, rule, count, seed)))
   const inTime = sidesOf(all, rule.time === undefined ? lastRows(all, count) : latestRows(all, rule.time, rule))
-  const parts = asHeldOut(all, rule.column === undefined ? inTime : withNewGroups(inTime, rule, seed))
+  const parts = asHeldOut(all, rule.column === undefined ? inTime : withNewGroups(inTime, seed))
   if (parts.train.rows > 0 && parts.test.rows > 0) return parts
   const got = `no ${parts.test.rows === 0 ? 'later' : 'earlier'} ones`
   throw new ConfigError(
@@ -145,7 +142,7 @@ function asHeldOut({ name }: Dataset, sides: Parts): Parts {
 }
 
 function wholeGroups(all: Dataset, rule: SplitRule, count: number, seed: number): CountedFilter {
-  const chosen = groupRows(all, groupsIn(all, rule)!, count, seed)
+  const chosen = groupRows(all, groupsIn(all), count, seed)
   if (chosen) return chosen
   const what = rule.column === undefined ? `all rows of ${all.name} are equal` : `column ${rule.column} has only one value`
   throw new ConfigError(faultText(`split: ${what}`, 'at least 2 groups', 1, 'name another column'))
@@ -158,9 +155,9 @@ function latestRows(all: Dataset, time: string, { after, share }: { readonly aft
 }
 
 /** A group with earlier and later rows gives only one of the two. Its other rows return in the final fit. */
-function withNewGroups({ train, test }: Parts, rule: SplitRule, seed: number): Parts {
-  const [earlier, later] = [train, test].map((rows) => groupSizes(rows, groupsIn(rows, rule)!))
+function withNewGroups({ train, test }: Parts, seed: number): Parts {
+  const [earlier, later] = [train, test].map((rows) => groupSizes(rows, groupsIn(rows)))
   const filter = { kind: 'groups', groups: Float64Array.from(scoredGroups(earlier, later, seed)) } as const
-  const partOf = (rows: Dataset) => selectRows(rows, countRows(rows, filter, groupsIn(rows, rule)!))
+  const partOf = (rows: Dataset) => selectRows(rows, countRows(rows, filter, groupsIn(rows)))
   return { train: partOf(train)('rest'), test: partOf(test)('passing') }
 }

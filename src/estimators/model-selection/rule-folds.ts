@@ -5,7 +5,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { hasClassPerRow } from '../../data/rows/class-counts.ts'
 import { scoredGroups } from '../../data/rows/held-out-rows.ts'
 import { type Fold, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
-import { groupsIn, groupValuesOf, startOfLatest, timesIn, valuesOf } from './split-keys.ts'
+import { groupsIn, groupValuesOf, hasGroups, startOfLatest, timesIn, valuesOf } from './split-keys.ts'
 import type { SplitRule } from './split-rule.ts'
 import { TimeSeriesSplit } from './time-series-split.ts'
 
@@ -19,8 +19,7 @@ export function foldsBy(rule: SplitRule, rows: Dataset, seed: number, nSplits = 
     const most = stratify ? Math.ceil(rows.rows / rows.classes!.length) : rows.rows
     return new (stratify ? StratifiedKFold : KFold)({ nSplits: atMost(nSplits, most), shuffle: true, seed }).split(rows)
   }
-  const keys = rule.kind === 'last' && rule.column === undefined ? undefined : groupsIn(rows, rule)
-  const groups = keys && groupValuesOf(keys)
+  const groups = hasGroups(rule) ? groupValuesOf(groupsIn(rows)) : undefined
   if (rule.kind !== 'last') return new GroupKFold({ nSplits: atMost(nSplits, new Set(groups).size) }).split(rows, undefined, groups)
   const inTime =
     rule.time === undefined

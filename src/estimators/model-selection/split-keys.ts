@@ -27,11 +27,10 @@ export const withGroups = (rows: Dataset, tensor: Keys): Dataset =>
     Object.assign(() => groupValuesOf(tensor), { tensor }),
   )
 
-/** The groups of some rows of a split, if its rule has any. */
-export function groupsIn(rows: Dataset, { column }: SplitRule): Keys | undefined {
-  const marked = groupTensorOf(foldRuleOf(rows)) as Keys | undefined
-  return marked ?? (column === undefined ? undefined : columnOf(rows.features, placeOf(rows, column, 'split')))
-}
+/** The groups of rows that come from {@link withGroups}. */
+export const groupsIn = (rows: Dataset): Keys => groupTensorOf(foldRuleOf(rows)) as Keys
+
+export const hasGroups = ({ kind, column }: SplitRule): boolean => kind === 'distinct' || column !== undefined
 
 /** The positions of the columns in which copies of a row are equal. A copy may have got another id. */
 export const comparedColumns = (data: Dataset): number[] =>

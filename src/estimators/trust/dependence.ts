@@ -3,7 +3,7 @@ import { sumOf } from '../../base/sums.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { labelledRows } from '../../data/rows/unlabelled.ts'
-import { groupsIn, groupValuesOf, timesIn, valuesOf } from '../model-selection/split-keys.ts'
+import { groupsIn, groupValuesOf, hasGroups, timesIn, valuesOf } from '../model-selection/split-keys.ts'
 import type { SplitRule } from '../model-selection/split-rule.ts'
 import type { Scores } from './held-out-scores.ts'
 import { evenSample, rowsAtHand } from './sample.ts'
@@ -39,7 +39,7 @@ export function withDependence(scores: Scores, rule: SplitRule, train: Dataset, 
 
 /** The group of each row, its period, or both. */
 function unitsOf(rows: Dataset, rule: SplitRule): Float64Array[] {
-  const groups = rule.kind === 'distinct' || rule.column !== undefined ? [groupValuesOf(groupsIn(rows, rule)!)] : []
+  const groups = hasGroups(rule) ? [groupValuesOf(groupsIn(rows))] : []
   if (rule.kind !== 'last') return groups
   const times = rule.time === undefined ? Float64Array.from(upTo(rows.rows)) : valuesOf(timesIn(rows, rule.time))
   const sorted = times.toSorted()

@@ -5,7 +5,7 @@ import { shellWord } from '../../base/text/shell-word.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
-import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
+import { columnKinds, isUniqueId } from '../../data/preprocessing/column-kinds.ts'
 import { personColumns } from '../../data/preprocessing/persons.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { isCodeName, isIdName } from '../../data/row-id.ts'
@@ -83,12 +83,13 @@ function crossingFault(data: Dataset, both: readonly Groups[]): DataError {
 function candidatesIn(data: Dataset, checker: RowChecker): Candidate[] {
   const table = tableOf(data)
   const [kinds, persons, names] = [columnKinds(table), personColumns(table), keysOfColumns(data)]
-  const places = upTo(kinds.length).filter((at) => !['id', 'date', 'text'].includes(kinds[at].kind) && !isDeclared(data, at))
+  // In a sample of a long table, the values of small groups seem unique.
+  const mayRepeat = (at: number): boolean => kinds[at].kind !== 'id' || (checker.share < 1 && !isUniqueId(table, at))
+  const places = upTo(kinds.length).filter((at) => !['date', 'text'].includes(kinds[at].kind) && !isDeclared(data, at) && mayRepeat(at))
   const isNamed = (at: number): boolean => isIdName(names[at]) || isCodeName(names[at]) || unitName.test(names[at])
   // An ordinary sample of a long table has hardly two rows of one small group.
   const maybeSmall = places.filter((at) => isNamed(at) || (table.columns[at].words?.length ?? 0) * mostGroupRows >= data.rows)
-  const passed =
-    checker.share < 1 ? [...new Set([...persons.filter((at) => kinds[at].kind !== 'id'), ...maybeSmall])].slice(0, mostPasses) : []
+  const passed = checker.share < 1 ? [...new Set([...persons.filter(mayRepeat), ...maybeSmall])].slice(0, mostPasses) : []
   return [...new Set([...persons, ...places])].flatMap((at): Candidate | [] => {
     const isPerson = persons.includes(at)
     const whole = passed.includes(at) && [...overSplits(data, rowsOfSomeGroups, { at, share: checker.share })].flat()
@@ -146,7 +147,9 @@ function isWithin(own: Candidate, other: Candidate): boolean {
   return strays.length <= 0.05 * (inner.length - firsts.size)
 }
 
-/** Whether the groups of a column still have similar targets if each group of the other has one row. */
+/** Whether the rows of a group have similar targets even if they belong to different groups of the other column. */
 function mattersBeside({ at, sample: { rows, column, likeness } }: Candidate, other: Candidate): boolean {
-  return likeness !== undefined && correlationWithin(onePerKey(rows, column(other.at)), column(at), likeness) > 0
+  const [own, others] = [column(at), column(other.at)]
+  const onePerPair = [...new Map(rows.map((row) => [`${own[row]} ${others[row]}`, row])).values()]
+  return likeness !== undefined && correlationWithin(onePerPair, own, likeness) > 0
 }
