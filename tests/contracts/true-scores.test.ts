@@ -148,7 +148,7 @@ describe('a run', () => {
 
   it('fails if its loss has exploded', async () => {
     const file = write('lines.csv', relatedRows['sorted ids']!.draw({ seed: 1, task: 'values', signal: 2 }))
-    const failed = await tutti('run', '--data', file, '--learning-rate', '100', '--epochs', '3', '--out', 'exploded')
+    const failed = await tutti('run', '--data', file, '--model', 'mlp:64,64', '--learning-rate', '100', '--epochs', '3', '--out', 'exploded')
     expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the loss has grown from') })
   })
 

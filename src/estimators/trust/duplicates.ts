@@ -17,8 +17,6 @@ const [sampledRows, mostValues] = [1000, 2 ** 24]
 const [smallestShare, fewestCopies] = [0.1, 5]
 /** Columns with few values often give equal rows, so copies must be this many times as frequent as in shuffled columns. */
 const aboveChance = 3
-/** From this share of the rows on, copies decide the split. */
-export const splitShare = 0.02
 /** A row with more copies is rather a frequent case, which new rows will have, too. */
 const mostRepeats = 12
 const shuffleStream = 44
@@ -128,6 +126,9 @@ export function countCopies(train: Dataset, test: Dataset, columns: readonly num
   return { rows, copies: real.filter(Boolean).length, byChance, skippedTrain: train.rows - compared, skippedTest: test.rows - rows }
 }
 
+/** Fewer copies raise the score on a fifth of the rows by less than its standard error. */
+export const leastShareOfCopies = (rows: number): number => Math.min(smallestShare, 1 / Math.sqrt(0.2 * rows))
+
 /** The share of the rows of a table that have a copy. It is 0 if they are few, or if new rows would repeat the known ones just as often. */
 export function shareOfCopies(data: Dataset, columns: readonly number[]): number {
   const withoutTarget = (rows: Dataset): Dataset => changeDataset(rows, { target: undefined, classes: undefined })
@@ -138,7 +139,7 @@ export function shareOfCopies(data: Dataset, columns: readonly number[]): number
   const copies = others.filter((count) => count > 0 && count <= mostRepeats).length
   // Shuffling changes nothing in a single column, but sentences are not equal by chance.
   const hasSentences = columnKinds(tableOf(data)).some(({ kind }) => kind === 'text')
-  const least = Math.max(fewestCopies, splitShare * real.length, hasSentences ? 0 : aboveChance * byChance)
+  const least = Math.max(fewestCopies, leastShareOfCopies(data.rows) * real.length, hasSentences ? 0 : aboveChance * byChance)
   return copies >= least && 2 * copies > others.filter((count) => count > 0).length ? copies / real.length : 0
 }
 

@@ -13,7 +13,7 @@ import { divide, divideMarked, type HeldOut, heldOutCount } from '../../estimato
 import { withGroups } from '../../estimators/model-selection/split-keys.ts'
 import { isAutomatic, parseSplit, type SplitRule } from '../../estimators/model-selection/split-rule.ts'
 import { chooseSplit } from '../../estimators/trust/choose-split.ts'
-import { splitShare } from '../../estimators/trust/duplicates.ts'
+import { leastShareOfCopies } from '../../estimators/trust/duplicates.ts'
 
 interface Holding {
   readonly split?: string | undefined
@@ -71,7 +71,7 @@ function divideFiles(table: Dataset, files: readonly Example[], rule: SplitRule,
   if (rule.kind === 'by' || rule.kind === 'last' || (rule.kind === 'random' && !isChosen)) return divide(table, rule, seed)
   const { codes, names } = numbered(contentKeys(files))
   const copies = 1 - names.length / files.length
-  if (isChosen && copies < splitShare) return divide(table, { kind: 'random', share: rule.share }, seed)
+  if (isChosen && 2 * copies < leastShareOfCopies(files.length)) return divide(table, { kind: 'random', share: rule.share }, seed)
   const reason = isChosen ? `${formatShare(copies)} of the files are copies` : undefined
   const distinct = { kind: 'distinct', share: rule.share, ...present({ reason }) } as const
   const keys = { dtype: 'float64', shape: [files.length], values: Float64Array.from(codes) } as const
