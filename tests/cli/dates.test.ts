@@ -75,10 +75,10 @@ function olderTable(isSpelledOut = false): string {
 
 it('resumes a run of tutti 0.4.0 with the dates of its start', async () => {
   const out = join(home, 'older')
-  const asThen = ['--zones', 'utc', '--categorical', 'month']
+  const asThen = ['--zones', 'utc', '--categorical', 'month', '--split', 'random']
   await tutti('run', '--data', olderTable(true), ...asThen, '--model', 'mlp:2', '--steps', '1', '--out', out)
   const saved = JSON.parse(readFileSync(join(out, 'command.json'), 'utf8'))
-  write('older/command.json', JSON.stringify({ ...saved, zones: undefined, categorical: undefined }))
+  write('older/command.json', JSON.stringify({ ...saved, zones: undefined, categorical: undefined, split: undefined }))
   asFirstRecord(out, 2)
   olderTable()
   const { exitCode, stderr } = await tutti('run', '--resume', out, '--steps', '2')

@@ -55,9 +55,9 @@ describe('a classifier', () => {
     expect((await tutti('evaluate', at('tree'), later, '--weight', 'w', '--out', at('scores'))).stdout).toContain('sums of weights')
   })
 
-  it('keeps the report of its fit, and warns of the training file', async () => {
+  it('keeps the report of its fit, and gives no verdict on the training file', async () => {
     const before = readFileSync(at('tree/report.html'), 'utf8')
-    const expected = { report: at('tree/evaluation.html'), warnings: [{ code: 'duplicates' }], drivers: [{ column: 'size' }] }
+    const expected = { report: at('tree/evaluation.html'), verdict: { code: 'untested' }, drivers: [{ column: 'size' }] }
     expect(await evaluate(at('tree'), table, '--out', at('tree'))).toMatchObject(expected)
     expect((await tutti('evaluate', at('tree'), table, '--out', at('tree/report.html'))).stderr).toContain('would be overwritten')
     expect(readFileSync(at('tree/report.html'), 'utf8')).toBe(before)

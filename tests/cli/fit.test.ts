@@ -44,7 +44,7 @@ describe('tutti fit', () => {
     const onnx = join(folder, 'people.onnx')
     const { exitCode, json } = await withJson('fit', '--estimator', 'ada-boost', '--set', 'max-depth=3', '--data', people, '--out', out)
     expect(exitCode).toBe(0)
-    expect(json).toMatchObject({ estimator: 'ada-boost', task: 'classes', rows: 240, testRows: 60, classes: ['no', 'yes'] })
+    expect(json).toMatchObject({ estimator: 'ada-boost', task: 'classes', rows: 239, testRows: 61, classes: ['no', 'yes'] })
     const { accuracy, importances, model } = json as { accuracy: number; importances: { column: string }[]; model: string }
     expect(accuracy).toBeGreaterThan(0.95)
     expect(new Set(importances.slice(0, 2).map(({ column }) => column))).toEqual(new Set(['age', 'job']))

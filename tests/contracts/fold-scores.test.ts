@@ -58,9 +58,9 @@ describe('sampleWeight', () => {
 describe('groups', () => {
   const groups = times(60, (row) => row % 4)
 
-  it('warn without a splitter that reads them', async () => {
-    const { warnings } = await withWarnings(() => crossValScore(new DummyClassifier(), x, thirds, { groups }))
-    expect(warnings.join()).toContain('crossValidate: cv ignores groups')
+  it('decide a number of folds', async () => {
+    const scoresWith = (cv: number | GroupKFold) => crossValScore(new DummyClassifier(), x, thirds, { groups, cv })
+    expect(await scoresWith(3)).toEqual(await scoresWith(new GroupKFold({ nSplits: 3 })))
   })
 
   it.each(['search', 'calibration', 'stacking', 'pipeline'] as const)('reach the splitter of a nested %s', slow, async (kind) => {

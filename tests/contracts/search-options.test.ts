@@ -142,7 +142,7 @@ describe('metrics', () => {
 
 const grouped: Cases = {
   groups: [
-    { value: groups, rejected: 'ignores groups' },
+    { value: groups, with: { cv: new tutti.KFold() }, rejected: 'ignores groups' },
     { value: groups, with: { cv: new GroupKFold(), groups: sampleWeight } },
   ],
 }

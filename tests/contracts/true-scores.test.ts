@@ -60,7 +60,7 @@ it.each(kinds.filter((kind) => !kind.includes('walk')))('a signal among %s gets 
   const draw = (seed: number) => tableOf(relatedRows[kind]!.draw({ seed, task: 'values', signal: 2 }))
   const { model, testScores, verdict } = await autofit(draw(1), forest)
   expect(verdict!.code).toBe('better')
-  expect(Math.abs(testScores!['r2']! - (await model.score(draw(2))))).toBeLessThan(0.15)
+  expect(Math.abs(testScores!['r2']! - model.score(draw(2)))).toBeLessThan(0.15)
 })
 
 describe('the split', () => {
@@ -74,10 +74,10 @@ describe('the split', () => {
   }))
 
   it('is named with its reason, and can be turned off', async () => {
-    const fit = (...flags: string[]) =>
+    const fitted = (...flags: string[]) =>
       tutti('fit', write('visits.csv', patients()), '--estimator', 'random-forest', '--out', 'visits', '--force', ...flags)
-    expect((await fit()).stdout).toMatch(/The split is by:patient, because patient names persons.*from other groups of patient/s)
-    const { accuracy, split, warnings } = JSON.parse((await fit('--split', 'random', '--json')).stdout)
+    expect((await fitted()).stdout).toMatch(/The split is by:patient, because patient names persons.*from other groups of patient/s)
+    const { accuracy, split, warnings } = JSON.parse((await fitted('--split', 'random', '--json')).stdout)
     expect([accuracy > 0.95, split, warnings[0].code]).toEqual([true, { rule: 'random' }, 'groups'])
   })
 
@@ -148,7 +148,19 @@ describe('a run', () => {
 
   it('fails if its loss has exploded', async () => {
     const file = write('lines.csv', relatedRows['sorted ids']!.draw({ seed: 1, task: 'values', signal: 2 }))
-    const failed = await tutti('run', '--data', file, '--model', 'mlp:64,64', '--learning-rate', '100', '--epochs', '3', '--out', 'exploded')
+    const failed = await tutti(
+      'run',
+      '--data',
+      file,
+      '--model',
+      'mlp:64,64',
+      '--learning-rate',
+      '100',
+      '--epochs',
+      '3',
+      '--out',
+      'exploded',
+    )
     expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the loss has grown from') })
   })
 

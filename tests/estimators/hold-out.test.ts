@@ -19,7 +19,7 @@ it('TimeSeriesSplit has the folds of scikit-learn, and rejects what it rejects',
 
 describe('holdOut', () => {
   it('draws random rows as data.split does, with stratified folds', () => {
-    const { train, test, folds } = holdOut(orders, { seed: 3 })
+    const { train, test, folds } = holdOut(orders, { split: 'random', seed: 3 })
     expect(rowsOf(test!)).toEqual(rowsOf(data.split(orders, { test: 0.2, stratify: true, seed: 3 })[1]))
     const yes = orders.classes!.indexOf('yes')
     expect(folds(4).map(([, rows]) => rows.filter((row) => train.target!.values[row] === yes).length)).toEqual([4, 4, 4, 4])

@@ -24,7 +24,7 @@ import { withListeners } from '../../base/callbacks.ts'
 export interface CrossValidateOptions {
   /** Number of folds, or a splitter such as `new GroupKFold()` (default: 5, stratified for classifiers). */
   readonly cv?: number | FoldMaker
-  /** The group of each row, for `GroupKFold`, also if it is the `cv` of the model. */
+  /** The group of each row. The folds keep each group together, also those of the model itself. */
   readonly groups?: ArrayLike<Label>
   /** The metric, such as `'rocAuc'`, your own function, or a list of these (default: the `score` of the model). */
   readonly scoring?: Scoring | readonly Scoring[]

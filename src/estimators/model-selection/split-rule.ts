@@ -68,7 +68,8 @@ function ruleOf(text: string, share: number): SplitRule | undefined {
   const [ofTime, ...others] = parts.filter((part) => part !== `by:${column}`)
   if (others.length > 0 || parts.length > 2) return undefined
   if (ofTime === undefined) return { kind: 'by', column: column!, share }
-  const found = /^last(?::(?!0?\.\d+$)(?<time>.+))?$/s.exec(ofTime) ?? /^after:(?<time>.+)=(?<after>.+)$/s.exec(ofTime)
+  // A share without its percent sign is no column.
+  const found = /^last(?::(?!0?\.\d+$|\d0$)(?<time>.+))?$/s.exec(ofTime) ?? /^after:(?<time>.+)=(?<after>.+)$/s.exec(ofTime)
   if (!found) return undefined
   const { time, after } = found.groups!
   return { kind: 'last', share, ...present({ time, after, column }) }

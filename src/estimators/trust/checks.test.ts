@@ -66,7 +66,7 @@ describe('the order of the rows', () => {
     ['months as text', (row) => ({ x: `${2010 + Math.floor(row / 120)}-Q${1 + (Math.floor(row / 30) % 4)}` })],
     ['a column called orderWeek', (row) => ({ orderWeek: Math.floor(row / 7) })],
   ])('is found in %s', (_, record) => {
-    expect(messages(record)).toEqual([expect.stringContaining('use --split last:20%')])
+    expect(messages(record)).toEqual([expect.stringContaining('use --split last:')])
     expect(messages(record, 'last')).toEqual([])
   })
 
@@ -81,7 +81,7 @@ describe('the order of the rows', () => {
 
 it('duplicates are reported unless chance explains them', () => {
   const found = (record: (row: number) => object) => {
-    const { train, test } = holdOut(table(record))
+    const { train, test } = holdOut(table(record), { split: 'random' })
     return duplicateWarnings(train, test!, [1, 2])
   }
   expect(found((row) => ({ a: noise(row >> 1), b: noise(row >> 1, 1), y: classOf(row >> 1) }))).toMatchObject([{ code: 'duplicates' }])

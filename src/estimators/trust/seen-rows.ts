@@ -45,7 +45,8 @@ function rowHashes(table: Table, columns: readonly string[]): Int32Array {
     const bits = new Int32Array(Float32Array.from(values).buffer)
     for (let row = 0; row < hashes.length; row++) {
       const value = values[row]
-      const cell = Number.isNaN(value) ? -1 : known ? (known[value] ||= hashOfText(words[value]?.trim() ?? '')) : bits[row]
+      if (known?.[value] === 0) known[value] = hashOfText(words![value].trim())
+      const cell = Number.isNaN(value) ? -1 : known ? known[value] : bits[row]
       hashes[row] = scrambled(hashes[row] ^ cell, 1)
     }
   }
