@@ -1,5 +1,6 @@
 /** A reported score holds for new cases: noise gets no praise, and a planted signal gets the score of fresh rows. */
 import { writeFileSync } from 'node:fs'
+import sharp from 'sharp'
 import { describe, expect, it } from 'vitest'
 import { autofit, crossValScore, data, evaluateFile, GaussianNB, holdOut, KFold, nn, optim, runFile, train } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
@@ -124,6 +125,20 @@ describe('the split', () => {
       y: Math.sin(((at * 7919) % 50_021) ** 2),
     }))
     expect(holdOut(tableOf(rows)).rule).toMatchObject({ kind: 'by', column: 'unit_id' })
+  })
+
+  it('keeps copies of images together', () => {
+    const features = Float32Array.from({ length: 90 * 64 }, (_, at) => Math.sin((at % (30 * 64)) ** 2))
+    expect(holdOut(data.fromArrays({ features, shape: [90, 8, 8] })).rule.kind).toBe('distinct')
+  })
+
+  it('keeps the persons and the copies of files together', slow, async () => {
+    const files = Array.from({ length: 60 }, (_, at) => ({ file: `${at}.png`, patient: `P${at % 20}`, label: at % 20 < 9 ? 'cat' : 'dog' }))
+    for (const [at, { file }] of files.entries())
+      await sharp({ create: { width: 16, height: 16, channels: 3, background: { r: 12 * (at % 20), g: 0, b: 0 } } }).toFile(file)
+    const splitOf = async (rows: readonly Row[]) =>
+      (await runFile(write('files.csv', rows), { target: 'label', until: { steps: 2 }, onNote() {} })).summary.judgement!.split.rule
+    expect([await splitOf(files), await splitOf(files.map(({ patient: _, ...row }) => row))]).toEqual(['by:patient', 'distinct'])
   })
 
   it('follows the groups of a cross-validation', async () => {

@@ -11,6 +11,7 @@ import { split } from '../../data/rows/split.ts'
 import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import { columnOf } from '../../data/rows/views.ts'
 import { withoutColumn } from '../../data/rows/without-column.ts'
+import { isSparse } from '../../data/sparse.ts'
 import { chooseSplit } from '../trust/choose-split.ts'
 import { rowsAtHand } from '../trust/sample.ts'
 import type { Fold } from './folds.ts'
@@ -99,6 +100,8 @@ export function heldOutCount(data: Dataset, { kind, share }: SplitRule): number 
 function marked(data: Dataset, rule: SplitRule): Dataset {
   if (rule.kind === 'random') return data
   const own = changeDataset(data, { test: undefined })
+  if (rule.kind === 'distinct' && isSparse(data.features))
+    throw new ConfigError(`split: distinct does not apply to ${data.name} — expected dense rows (choose another split)`)
   if (rule.kind === 'distinct') return withGroups(own, copyKeys(data))
   if (rule.column === undefined) return setFoldRule(own, rule.kind === 'last' && isInOrder(data, rule.time) ? 'time' : undefined)
   const at = placeOf(data, rule.column, 'split')

@@ -9,6 +9,8 @@ import { groupTensorOf } from '../../data/preprocessing/persons.ts'
 import { meaningOf, tableOf } from '../../data/preprocessing/table.ts'
 import { foldRuleOf, setFoldRule } from '../../data/rows/fold-rule.ts'
 import { columnOf, mapped } from '../../data/rows/views.ts'
+import { isSparse, widthOf } from '../../data/sparse.ts'
+import { evenRows, isCheckable } from '../trust/sample.ts'
 import { placeOf } from './place-of.ts'
 import type { SplitRule } from './split-rule.ts'
 
@@ -32,9 +34,15 @@ export const groupsIn = (rows: Dataset): Keys => groupTensorOf(foldRuleOf(rows))
 
 export const hasGroups = ({ kind, column }: SplitRule): boolean => kind === 'distinct' || column !== undefined
 
+/** Of an image or another long row, this many values are compared. */
+const comparedValues = 256
+
 /** The positions of the columns in which copies of a row are equal. A copy may have got another id. */
-export const comparedColumns = (data: Dataset): number[] =>
-  columnKinds(tableOf(data)).flatMap(({ kind }, at) => (kind === 'id' ? [] : [at]))
+export function comparedColumns(data: Dataset): number[] {
+  if (isSparse(data.features)) return []
+  if (!isCheckable(data)) return [...evenRows(widthOf(data), comparedValues)]
+  return columnKinds(tableOf(data)).flatMap(({ kind }, at) => (kind === 'id' ? [] : [at]))
+}
 
 /** A key that copies of a row share. */
 export function copyKeys(data: Dataset, columns = comparedColumns(data)): Keys {

@@ -24,13 +24,13 @@ const birthName = /birth|born|(^|[^a-z])dob($|[^a-z])|geburt/i
 
 /** @throws {DataError} if no split satisfies all findings */
 export function chooseSplit(data: Dataset, share: number): SplitRule {
-  if (!isCheckable(data) || data.rows < fewRows) return { kind: 'random', share }
+  if (data.rows < fewRows) return { kind: 'random', share }
   const compared = comparedColumns(data)
   const copies = compared.length === 0 ? 0 : shareOfCopies(data, compared)
-  const checker = new RowChecker(data, copies > 0 ? compared : undefined)
-  const groups = findGroups(data, checker)
-  const time = findTime(data, checker.even, groups?.at, share)
-  const names = keysOfColumns(data)
+  const checker = isCheckable(data) ? new RowChecker(data, copies > 0 ? compared : undefined) : undefined
+  const groups = checker && findGroups(data, checker)
+  const time = checker && findTime(data, checker.even, groups?.at, share)
+  const names = checker ? keysOfColumns(data) : []
   const common = { share, ...(copies === 0 && { hasFewCopies: true as const }) }
   // Copies have the same group and the same time, so these rules keep them together, too.
   if (time) {

@@ -3,7 +3,7 @@ import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { take } from '../../data/rows/take.ts'
 import { permutation } from '../../base/rng.ts'
-import { evenRows, evenSample, rowsAtHand } from './sample.ts'
+import { evenRows, evenSample, isCheckable, rowsAtHand } from './sample.ts'
 import type { Warning } from './warning.ts'
 import { formatShare } from '../../base/text/format.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
@@ -32,9 +32,10 @@ function mixed(hash: number, value: number): number {
 
 /** Hashes the target and some features of a row. @param orders - For each of `columns`, the row that its value is taken from */
 function hashOf({ features, target }: Dataset, row: number, columns: readonly number[], orders?: readonly ArrayLike<number>[]): number {
-  const { values, shape } = features
+  const { values } = features
+  const width = values.length / features.shape[0]
   let hash = mixed(1, target?.values[row] ?? 0)
-  for (let at = 0; at < columns.length; at++) hash = mixed(hash, values[(orders ? orders[at][row] : row) * shape[1] + columns[at]])
+  for (let at = 0; at < columns.length; at++) hash = mixed(hash, values[(orders ? orders[at][row] : row) * width + columns[at]])
   return hash
 }
 
@@ -73,7 +74,7 @@ interface Wanted {
 
 /** Most rows differ from all wanted ones in their first columns already, so their other columns need no hash. */
 function headHashes({ features, rows }: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array {
-  const [{ values }, width] = [features, features.shape[1]]
+  const [{ values }, width] = [features, widthOf({ features })]
   const heads = new Int32Array(rows)
   for (const [at, column] of columns.slice(0, 4).entries()) {
     const order = orders?.[at]
@@ -138,7 +139,7 @@ export function shareOfCopies(data: Dataset, columns: readonly number[]): number
   const others = real.map((count, row) => count - Number(numbers[places[row]] < compared))
   const copies = others.filter((count) => count > 0 && count <= mostRepeats).length
   // Shuffling changes nothing in a single column, but sentences are not equal by chance.
-  const hasSentences = columnKinds(tableOf(data)).some(({ kind }) => kind === 'text')
+  const hasSentences = isCheckable(data) && columnKinds(tableOf(data)).some(({ kind }) => kind === 'text')
   const least = Math.max(fewestCopies, leastShareOfCopies(data.rows) * real.length, hasSentences ? 0 : aboveChance * byChance)
   return copies >= least && 2 * copies > others.filter((count) => count > 0).length ? copies / real.length : 0
 }

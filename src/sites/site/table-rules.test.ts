@@ -12,6 +12,7 @@ import { OwnTable } from './own-table.ts'
 import { usualReading } from './read-table.ts'
 import { readRules, rulesPath } from './rules.ts'
 import { selectRows } from './select-rows.ts'
+import { usualSplit } from './split-rule.ts'
 import { convertedCsv } from './table-csv.ts'
 import type { Task } from './task.ts'
 import { usualColumns, usualPerson } from './usual-columns.ts'
@@ -60,6 +61,28 @@ it('reads a new table as a fit does, and keeps the reading of stored rules', asy
   const site = await siteWith(withTotal, { read: usualReading })
   expect([site.table.ids.length, described(site).columns[0]]).toEqual([40, { name: 'weight', unit: 'kg', isEmpty: false }])
   expect((await siteWith(withTotal)).table.column('weight').words).toHaveLength(41)
+})
+
+describe('the rule split', () => {
+  const rows = upTo(300).map((row) => ({ day: 19_000 + row, dose: Math.sin(row * row), pulse: Math.cos(row * row), ill: row % 2 }))
+  const heldOut = async (all: readonly Row[]) => {
+    const { table } = await siteWith(all)
+    const site = await siteWith(
+      all,
+      usualSplit(table.columns, () => {}),
+    )
+    return Array.from(selectRows(selection, site).test)
+  }
+
+  it('holds out the latest rows of an ordered table', async () => {
+    expect(await heldOut(rows)).toEqual(upTo(300).slice(210))
+  })
+
+  it('keeps copies together', async () => {
+    const once = rows.map(({ day: _, ...row }) => row)
+    const test = await heldOut([...once, ...once])
+    expect(2 * new Set(test.map((row) => row % 300)).size).toBe(test.length)
+  })
 })
 
 describe('the dictionary', () => {
