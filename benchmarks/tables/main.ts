@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
-import { data, type Dataset } from 'tutti'
+import { data, type Dataset, holdOut } from 'tutti'
 import { type BenchContext, type BenchRow, mean, PythonPeer, relativeSpread } from '../../dist/experiments/bench/bench.js'
 import { translation } from './translation.ts'
 import { widthOf } from '../../src/data/sparse.ts'
@@ -62,7 +62,7 @@ async function measure(context: BenchContext, { file, values }: Table): Promise<
   try {
     for (const seed of context.quick || all.rows > fewRows ? [1] : [1, 2, 3]) {
       // `tutti run` holds out the same rows.
-      const [fit, test] = all.test ? [all, all.test] : data.split(all, { test: 0.2, stratify: all.classes !== undefined, seed })
+      const { train: fit, test = fit } = holdOut(all, { seed })
       const peer = await boosting(context, fit, test, seed, join(folder, 'rows.json'))
       const command = ['run', '--data', path, ...flags, '--seed', String(seed), '--out', join(folder, `run-${seed}`), '--json']
       const main = join(context.dir, '../../dist/cli/main.js')

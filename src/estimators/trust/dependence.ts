@@ -42,9 +42,14 @@ function unitsOf(rows: Dataset, rule: SplitRule): Float64Array[] {
   const groups = hasGroups(rule) ? [groupValuesOf(groupsIn(rows))] : []
   if (rule.kind !== 'last') return groups
   const times = rule.time === undefined ? Float64Array.from(upTo(rows.rows)) : valuesOf(timesIn(rows, rule.time))
+  return [...groups, periodsOf(times)]
+}
+
+/** Numbers a few periods with equally many rows. */
+export function periodsOf(times: Float64Array): Float64Array {
   const sorted = times.toSorted()
   const starts = upTo(periods).map((period) => sorted[Math.floor((period * sorted.length) / periods)])
-  return [...groups, times.map((time) => starts.findLastIndex((start) => start <= time))]
+  return times.map((time) => starts.findLastIndex((start) => start <= time))
 }
 
 /** How far each target is from the usual one. Classes count by whether they are the most frequent one. */

@@ -13,7 +13,7 @@ interface Scored {
   readonly interval: readonly [low: number, high: number]
   /** By how many standard errors the model is better than the baseline on the same rows. It is negative if the model is worse. */
   readonly lead: number
-  /** The number of persons, if some have several of the rows. `interval` and `lead` allow for that. */
+  /** At sites: the number of persons, or of other cases, if some have several of the rows. `interval` and `lead` allow for that. */
   readonly persons?: number | undefined
   /** If rows of one group or period are alike: the number of independent rows that they are worth. `interval` and `lead` allow for that. */
   readonly worth?: number

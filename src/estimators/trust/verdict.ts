@@ -35,10 +35,10 @@ const doubts: readonly Warning['code'][] = ['leak', 'groups', 'time-order', 'dup
 /** The verdict on a model that cannot be compared with the baseline. */
 export const untested = (text: string): Verdict => ({ code: 'untested', headline: headlines.untested, text })
 
-/** The number of independent observations behind a score: `205 rows` or `32 persons`. */
+/** The number of independent observations behind a score: `205 rows` or `32 independent cases`. */
 export function sizeText({ rows, persons, worth }: Scores): string {
   if (worth !== undefined) return `${counted(rows, 'related row')}, worth about ${counted(Math.round(worth), 'independent one')}`
-  return persons === undefined ? counted(rows, 'row') : counted(persons, 'person')
+  return persons === undefined ? counted(rows, 'row') : counted(persons, 'independent case')
 }
 
 const doubtText = (warnings: readonly Warning[]): string =>

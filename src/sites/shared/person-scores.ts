@@ -5,7 +5,7 @@ import { shareInterval } from '../../estimators/trust/tally.ts'
 /** The targets of some rows of a site. */
 export interface Labelled {
   readonly truth: ArrayLike<number>
-  /** For each person, the positions of that person's rows. Without the rule `person`, each row is a person. */
+  /** For each person, the positions of that person's rows. Without the rule `person`, they are the cases of the rule `split`. */
   readonly persons: readonly (readonly number[])[]
 }
 

@@ -20,6 +20,7 @@ import { centuryWarnings, readTable } from './read-table.ts'
 import { personHashes, rowIds } from './row-hashes.ts'
 import { Refusal, refuseUnless, type TableRules } from './rules.ts'
 import { type SiteSplit, splitOf } from './split-rule.ts'
+import { periodsOf } from '../../estimators/trust/dependence.ts'
 import { startOfLatest } from '../../estimators/model-selection/split-keys.ts'
 import { likelyPerson, personAdvice } from './usual-columns.ts'
 
@@ -109,6 +110,19 @@ export class OwnTable {
   personsOf(rows: ArrayLike<number>): Uint32Array | undefined {
     const { persons } = this
     return persons && Uint32Array.from(rows, (row) => persons[row]!)
+  }
+
+  /** Rows with the same key are related, so a score counts them as one case: those of a person, copies, or those of one period. */
+  casesOf(rows: Int32Array): ArrayLike<number> {
+    const { firsts, times } = this.#split
+    const keys = this.persons ?? firsts
+    if (keys) return Float64Array.from(rows, (row) => keys[row]!)
+    return times ? periodsOf(Float64Array.from(rows, (row) => times[row]!)) : rows
+  }
+
+  /** Whether equal rows are held out together. */
+  get keepsCopies(): boolean {
+    return this.#split.firsts !== undefined
   }
 
   /** Whether the latest rows are held out. */

@@ -62,6 +62,8 @@ function withoutRounds({ options: { maxIter: _, ...options } }: LogisticRegressi
 
 function labelledRows(request: RequestFor<'score'>, table: OwnTable, numbers: Int32Array) {
   const rows = table.rowsOf(request, numbers)
-  const persons = groupBy(upTo(numbers.length), (at) => table.persons?.[numbers[at]!] ?? at)
+  // With differential privacy, only the owner's rule may say which rows belong together.
+  const cases = request.epsilon === undefined ? table.casesOf(numbers) : (table.personsOf(numbers) ?? numbers)
+  const persons = groupBy(upTo(numbers.length), (at) => cases[at]!)
   return { rows, truth: rows.target?.values ?? [], persons }
 }

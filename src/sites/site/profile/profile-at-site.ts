@@ -78,9 +78,9 @@ function checkRows(
   { columns, target }: Sample,
 ): Pick<Findings, 'leaks' | 'times' | 'copies'> {
   if (!target) return { leaks: [], times: [], copies: [] }
-  // With the rule `person`, the owner has said already which rows belong together.
+  // With the rule `person` or `split`, the owner has said already which rows belong together.
   const leaks = measureLeaks({ classes: target.words }, columns, target.values).map((measure) =>
-    table.persons && measure.groups > 0 ? { ...measure, groups: 0, error: measure.baseline } : measure,
+    (table.persons ?? table.keepsCopies) && measure.groups > 0 ? { ...measure, groups: 0, error: measure.baseline } : measure,
   )
   if (request.heldOut === 0) return { leaks, times: [], copies: [] }
   const directions = columns.map((column) => (table.isByTime && request.epsilon === undefined ? 0 : timeDirection(column)))
@@ -94,8 +94,8 @@ function checkRows(
 const largestPerson = 0.2
 
 /** The column of the file, offered or not, whose many small groups each have one target. Its name must not leave. */
-function groupingColumn({ file, persons }: OwnTable, { rows, target }: Sample): string | undefined {
-  if (persons || !target) return undefined
+function groupingColumn({ file, persons, keepsCopies }: OwnTable, { rows, target }: Sample): string | undefined {
+  if (persons || keepsCopies || !target) return undefined
   const candidates = file.columns.flatMap((column, at) => {
     const all = file.read(at, 0, file.rows)
     const values = Float64Array.from(rows, (row) => all[row]!)
