@@ -50,6 +50,17 @@ function visits(name: string | undefined, drawing: Drawing): Row[] {
   }).flat()
 }
 
+/** A few owners with many rows, some of which have an unrelated target. */
+function owners(drawing: Drawing): Row[] {
+  const { normal, draw } = tools(drawing)
+  const hidden = times(40, () => normal())
+  return times(1200, (at) => ({
+    keeper: `K${drawing.seed}-${at % 40}`,
+    pulse: rounded(normal()),
+    ...draw(at % 23 ? hidden[at % 40] : normal()),
+  }))
+}
+
 function walk(drawing: Drawing): Row[] {
   const { normal, draw } = tools(drawing)
   let [level, other] = [0, 0]
@@ -70,14 +81,26 @@ export const relatedRows: Record<string, { readonly split: RegExp; draw(drawing:
   patients: { split: /^by:patient$/, draw: (drawing) => visits('patient', drawing) },
   'shuffled samples': { split: /^by:/, draw: (drawing) => tools(drawing).shuffled(visits('probe', drawing)) },
   'persons without ids': { split: /^by:/, draw: (drawing) => visits(undefined, drawing) },
+  'large groups': { split: /^by:keeper$/, draw: owners },
   copies: { split: /^distinct$/, draw: (drawing) => times(3, () => plain(330, drawing)).flat() },
   'copies with new ids': {
     split: /^distinct$/,
     draw: (drawing) =>
       times(3, () => plain(330, drawing)).flatMap((rows, part) => rows.map((row, at) => ({ no: 330 * part + at, ...row }))),
   },
+  'copies of two exports': {
+    split: /^distinct$/,
+    draw: (drawing) => [0, 30].flatMap((at) => plain(500, drawing).map((row) => ({ exported: day(at), ...row }))),
+  },
   'a walk': { split: /^last:date$/, draw: walk },
   'a shuffled walk': { split: /^last:date$/, draw: (drawing) => tools(drawing).shuffled(walk(drawing)) },
+  'a walk with timestamps and gaps': {
+    split: /^last:stamp$/,
+    draw: (drawing) =>
+      tools(drawing).shuffled(
+        walk(drawing).map(({ date, ...row }, at) => ({ stamp: at % 12 ? Date.parse(String(date)) / 1000 : '', ...row })),
+      ),
+  },
   paths: {
     split: /^random$/,
     draw: (drawing) =>

@@ -2,7 +2,20 @@
 import { writeFileSync } from 'node:fs'
 import sharp from 'sharp'
 import { describe, expect, it } from 'vitest'
-import { autofit, crossValScore, data, evaluateFile, GaussianNB, holdOut, KFold, nn, optim, runFile, train } from '../../dist/index.js'
+import {
+  autofit,
+  crossValScore,
+  data,
+  evaluateFile,
+  GaussianNB,
+  holdOut,
+  KFold,
+  nn,
+  optim,
+  readRun,
+  runFile,
+  train,
+} from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { slow } from '../slow.ts'
 import { workingFolder } from '../working-folder.ts'
@@ -57,7 +70,7 @@ describe('on noise', () => {
   it.each(['neighbours', 'search', 'network'] as const)('%s gets no more praise than chance allows', slow, (name) => praised(name))
 })
 
-it.each(kinds.filter((kind) => !kind.includes('walk')))('a signal among %s gets the score of fresh rows', async (kind) => {
+it.each(kinds.filter((kind) => !/walk|large/.test(kind)))('a signal among %s gets the score of fresh rows', async (kind) => {
   const draw = (seed: number) => tableOf(relatedRows[kind]!.draw({ seed, task: 'values', signal: 2 }))
   const { model, testScores, verdict } = await autofit(draw(1), forest)
   expect(verdict!.code).toBe('better')
@@ -102,6 +115,13 @@ describe('the split', () => {
     expect(holdOut(tableOf(drifting)).rule).toMatchObject({ kind: 'last', time: 'day', column: 'customer' })
   })
 
+  it('satisfies copies and time together', () => {
+    const again = orders.map(({ day }, at) => ({ day, size: Math.sin(at % 200), price: Math.cos(at % 200), y: at % 2 }))
+    const { rule, train, test } = holdOut(tableOf(again.map((row, at) => ({ ...row, day: new Date(1.7e12 + 864e5 * at).toISOString() }))))
+    const sizes = (rows: typeof train) => new Set(rows.features.values.filter((_, at) => at % 3 === 1))
+    expect([rule, sizes(train).isDisjointFrom(sizes(test!))]).toEqual([expect.objectContaining({ time: 'day', isDistinct: true }), true])
+  })
+
   it('stops for groups that cross', () => {
     const effect = (at: number) => Math.sin(at * at)
     const rows = Array.from({ length: 3000 }, (_, at) => ({
@@ -116,6 +136,17 @@ describe('the split', () => {
     const rows = Array.from({ length: 2000 }, (_, at) => ({ city: `c${at % 30}`, zone: `z${(at % 30) >> 1}`, y: Math.sin(at % 30) }))
     const born = orders.map(({ day }, at) => ({ birth_date: day, size: at % 7, y: Date.parse(day) / 1e9 }))
     expect([rows, born].map((each) => holdOut(tableOf(each)).rule.kind)).toEqual(['random', 'random'])
+  })
+
+  it('stays random for a sorted target, many zeros, and routes with several flights', () => {
+    const sorted = Array.from({ length: 900 }, (_, at) => ({
+      colour: `shade ${at % 30}`,
+      size: Math.sin(at * at),
+      y: at < 450 ? 'a' : 'b',
+    }))
+    const zeros = sorted.map(({ size }, at) => ({ size, rooms: at % 2 ? 0 : at % 100, y: at % 2 ? 'a' : 'b' }))
+    const flights = sorted.map(({ size }, at) => ({ from: `port ${at % 300}`, miles: 7 * (at % 300), y: size }))
+    expect([sorted, zeros, flights].map((rows) => holdOut(tableOf(rows)).rule.kind)).toEqual(['random', 'random', 'random'])
   })
 
   it('finds the small groups of a long table', () => {
@@ -158,7 +189,33 @@ describe('a run', () => {
 
   it('names its verdict, and the classes that it never finds', async () => {
     const { stdout } = await tutti('run', '--data', write('rare.csv', rare), '--epochs', '2', '--out', 'rare')
-    expect(stdout.replaceAll('\n', ' ')).toMatch(/Verdict: The model is no better than the baseline.*It never finds 'fraud'/)
+    expect(stdout.replaceAll('\n', ' ')).toMatch(
+      /Verdict: The model is no better than the baseline.*It finds no row of the rare class 'fraud'/,
+    )
+  })
+
+  it('splits and judges several targets', async () => {
+    const rows = relatedRows['shuffled samples']!.draw({ seed: 1, task: 'values' }).map((row) => ({
+      ...row,
+      z: Math.sin(99 * Number(row.y)),
+    }))
+    const { summary } = await runFile(write('two.csv', rows), { ...quiet, target: 'y,z', until: { epochs: 10 } })
+    expect([summary.judgement!.split.rule, isPraise(summary.judgement!.verdict)]).toEqual(['by:probe', false])
+  })
+
+  it('keeps random rows with differential privacy', slow, async () => {
+    const { stderr } = await tutti(
+      'run',
+      '--data',
+      write('private.csv', patients()),
+      '--system',
+      'fl-dp',
+      '--steps',
+      '1',
+      '--out',
+      'private',
+    )
+    expect([readRun('private').summary.judgement!.split, stderr]).toEqual([{ rule: 'random' }, expect.not.stringContaining('split is')])
   })
 
   it('fails if its loss has exploded', async () => {
@@ -203,6 +260,13 @@ describe('an evaluation', () => {
       text: expect.stringContaining('has learned from'),
     })
     expect(await verdictOn('known.csv', draw(2))).toMatchObject({ code: 'better' })
+  })
+
+  it('counts the visits of a patient as one case', async () => {
+    await autofit(write('ward.csv', patients()), { ...quiet, ...forest, out: 'ward' })
+    const { interval } = await evaluateFile('ward', write('new-ward.csv', patients(2)), { out: 'wards', onNote() {} })
+    // 200 coins have an interval of 14 points, and 1,000 coins one of 6.
+    expect((interval as number[])[1]! - (interval as number[])[0]!).toBeCloseTo(0.14, 1)
   })
 
   it('uses the weights of the fit', async () => {

@@ -23,9 +23,12 @@ it('a rare class gets more scores than the accuracy', async () => {
 })
 
 describe('a threshold', () => {
-  it('lies near the best one for a cost', async () => {
-    const { threshold } = await autofit(table, { ...logistic, threshold: { cost: [1, 9] } })
+  it('lies near the best one for a cost, and decides the explained class', async () => {
+    const { threshold, model, explain } = await autofit(table, { ...logistic, threshold: { cost: [1, 9] } })
     expect(Math.abs(threshold! - 0.1)).toBeLessThan(0.06)
+    const some = fresh.filter((_, row) => row % 40 === 0)
+    const { method, rows } = await explain(some)
+    expect([method, rows.map(({ predictedClass }) => predictedClass)]).toEqual(['linear', model.predictNames(some)])
   })
 
   it.each([

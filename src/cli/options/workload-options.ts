@@ -95,5 +95,6 @@ export function ownSettingsOf(settings: RunSettings, system?: AnySystem): OwnSet
   // Only the kind of the optimiser matters here. It decides the default model.
   const optimizer = name && usualOptimizer(name, 1, optimizers.adam())
   const train = present({ globalBatchSize, loss, partition, optimizer })
-  return { ...others, ...present({ system }), until: present({ steps, epochs }), train } as OwnSettings
+  const systemOptions = settings.set && Object.fromEntries(settings.set)
+  return { ...others, ...present({ system, systemOptions }), until: present({ steps, epochs }), train } as OwnSettings
 }

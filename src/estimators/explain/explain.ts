@@ -15,6 +15,7 @@ import {
   openOutputs,
   outputWidth,
   predictedClasses,
+  withoutThreshold,
   requireModel,
   type Unit,
 } from './model-outputs.ts'
@@ -120,7 +121,8 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
   await outputs.of(sample)
   const predicted = predictedClasses(outputs, predictions)
   const classes = chosen === undefined ? predicted : predicted.map(() => chosen)
-  const suited = chooseMethod({ model, outputs, background, maxEvaluations, seed }, options.method ?? 'auto')
+  const plain = withoutThreshold(model)
+  const suited = chooseMethod({ model: plain, outputs, background, maxEvaluations, seed }, options.method ?? 'auto')
   const { method, unit, backgroundRows } = suited
 
   let results: Float64Array
@@ -132,7 +134,7 @@ export async function explain(model: Explainable, rows: RawRows, options: Explai
     const systemOptions = { rowsPerStep, background: background.rows, ...(suited.isSlow && { evaluations: maxEvaluations }) }
     const details: RowDetails = { background: background.features.values, classes }
     results = await workOnWorkers(
-      { system: method, systemOptions, model, rows: aligned, details },
+      { system: method, systemOptions, model: plain, rows: aligned, details },
       Math.ceil(aligned.rows / rowsPerStep),
       how,
     )

@@ -14,6 +14,9 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { type Kind, shown } from '../../base/option-checks.ts'
 import type { TableRows } from '../../data/preprocessing/table.ts'
+import { decidedClass, type Decision } from '../../nn/inference/prediction.ts'
+import { FixedThresholdClassifier } from '../ensemble/fixed-threshold.ts'
+import { fittedSteps } from '../ensemble/members.ts'
 import { upTo } from '../../base/up-to.ts'
 import { probabilitiesIfAny } from '../estimator-answers.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -38,6 +41,8 @@ export interface ModelOutputs extends AsyncDisposable {
   readonly unit: Unit
   /** The classes or clusters. It is empty if the model predicts one number per row. */
   readonly classes: readonly ClassName[]
+  /** The threshold that chooses between two classes, if the model has one. */
+  readonly decision?: Decision | undefined
   /** Predicts `[rows, classes]`, or `[rows]` if there are no classes. */
   of(rows: TableRows): Promise<Float64Array>
 }
@@ -45,6 +50,7 @@ export interface ModelOutputs extends AsyncDisposable {
 /** The members that only some estimators have. */
 interface Members {
   readonly classes_?: readonly ClassName[]
+  readonly decision_?: Decision | undefined
   readonly clusterCenters_?: ArrayLike<number>
   predict(rows: TableRows): ArrayLike<number> | Promise<ArrayLike<number>>
   predictProba?(rows: TableRows): Float64Array | Promise<Float64Array>
@@ -54,6 +60,14 @@ interface Members {
 /** The fitted last step of a pipeline, or any other model itself. */
 export function estimatorOf<Model extends Explainable>(model: Model): Exclude<Model, Pipeline> | AnyEstimator {
   return model instanceof Pipeline ? model.estimator_ : (model as Exclude<Model, Pipeline>)
+}
+
+/** A threshold changes no probability, so the fast methods can explain the classifier behind it. */
+export function withoutThreshold<Model extends Explainable>(model: Model): Model | Pipeline {
+  const last: object = estimatorOf(model)
+  if (!(last instanceof FixedThresholdClassifier)) return model
+  const before = model instanceof Pipeline ? model.steps_.slice(0, -1) : []
+  return Pipeline.ofFitted([...before, ...fittedSteps(last.estimator_)] as unknown as [AnyEstimator])
 }
 
 /** The kind of target of an estimator or a pipeline. Undefined for other models. */
@@ -83,6 +97,7 @@ export async function openOutputs(model: Explainable, rows: TableRows): Promise<
   const outputs = (unit: Unit, classes: readonly ClassName[], of: (rows: never) => ReturnType<Members['predict']>): ModelOutputs => ({
     unit,
     classes,
+    decision: members.decision_,
     of: async (x) => new Float64Array(await of((model instanceof Pipeline ? model.transform(x) : x) as never)),
     [Symbol.asyncDispose]: () => Promise.resolve(),
   })
@@ -148,7 +163,10 @@ export function rawScores(model: Explainable, rows: Dataset): Float64Array {
 export const outputWidth = ({ classes }: Pick<ModelOutputs, 'classes'>): number => Math.max(1, classes.length)
 
 /** The position of the predicted class of each row; 0 if there are no classes. */
-export const predictedClasses = (outputs: ModelOutputs, values: Float64Array): Int32Array => highestClass(values, outputWidth(outputs))
+export function predictedClasses(outputs: ModelOutputs, values: Float64Array): Int32Array {
+  const { decision } = outputs
+  return highestClass(values, outputWidth(outputs)).map((label, row) => (decision ? decidedClass(decision, values, 2 * row) : label))
+}
 
 /**
  * The position of the class to explain: the requested one, or the second of two. It is undefined if there are more classes to choose from.

@@ -17,7 +17,7 @@ import { rowsAtHand } from '../trust/sample.ts'
 import type { Fold } from './folds.ts'
 import { placeOf } from './place-of.ts'
 import { foldsBy } from './rule-folds.ts'
-import { copyKeys, groupsIn, startOfLatest, timeOf, timesIn, valuesOf, withGroups } from './split-keys.ts'
+import { copyKeys, groupsIn, hasGroups, keepsCopies, startOfLatest, timeOf, timesIn, valuesOf, withGroups } from './split-keys.ts'
 import { isAutomatic, parseSplit, type SplitRule, splitText } from './split-rule.ts'
 
 /** Options of {@link holdOut}. */
@@ -100,9 +100,9 @@ export function heldOutCount(data: Dataset, { kind, share }: SplitRule): number 
 function marked(data: Dataset, rule: SplitRule): Dataset {
   if (rule.kind === 'random') return data
   const own = changeDataset(data, { test: undefined })
-  if (rule.kind === 'distinct' && isSparse(data.features))
+  if (keepsCopies(rule) && isSparse(data.features))
     throw new ConfigError(`split: distinct does not apply to ${data.name} — expected dense rows (choose another split)`)
-  if (rule.kind === 'distinct') return withGroups(own, copyKeys(data))
+  if (keepsCopies(rule)) return withGroups(own, copyKeys(data))
   if (rule.column === undefined) return setFoldRule(own, rule.kind === 'last' && isInOrder(data, rule.time) ? 'time' : undefined)
   const at = placeOf(data, rule.column, 'split')
   // Only a column that the user has named is removed. One that tutti has chosen may be a measure, such as the height of each patient.
@@ -125,8 +125,8 @@ function heldOutParts(all: Dataset, rule: SplitRule, count: number, seed: number
     return { train, test }
   }
   if (rule.kind !== 'last') return asHeldOut(all, sidesOf(all, wholeGroups(all, rule, count, seed)))
-  const inTime = sidesOf(all, rule.time === undefined ? lastRows(all, count) : latestRows(all, rule.time, rule))
-  const parts = asHeldOut(all, rule.column === undefined ? inTime : withNewGroups(inTime, seed))
+  const inTime = rule.time === undefined ? sidesOf(all, lastRows(all, count)) : sidesInTime(all, rule.time, rule)
+  const parts = asHeldOut(all, hasGroups(rule) ? withNewGroups(inTime, seed) : inTime)
   if (parts.train.rows > 0 && parts.test.rows > 0) return parts
   const got = `no ${parts.test.rows === 0 ? 'later' : 'earlier'} ones`
   throw new ConfigError(
@@ -151,10 +151,13 @@ function wholeGroups(all: Dataset, rule: SplitRule, count: number, seed: number)
   throw new ConfigError(faultText(`split: ${what}`, 'at least 2 groups', 1, 'name another column'))
 }
 
-function latestRows(all: Dataset, time: string, { after, share }: { readonly after?: string | undefined; readonly share: number }) {
-  const start =
-    after === undefined ? startOfLatest(valuesOf(timesIn(labelledRows(rowsAtHand(all)), time)), share) : timeOf(after, all, time)
-  return countRows(all, { kind: 'at least', value: start ?? Infinity }, timesIn(all, time))
+/** A row without a time may be a late one, so it is on neither side. It returns in the final fit. */
+function sidesInTime(all: Dataset, time: string, { after, share }: { readonly after?: string | undefined; readonly share: number }): Parts {
+  const from = (rows: Dataset, value: number): CountedFilter => countRows(rows, { kind: 'at least', value }, timesIn(rows, time))
+  const times = valuesOf(timesIn(labelledRows(rowsAtHand(all)), time))
+  const start = after === undefined ? startOfLatest(times, share) : timeOf(after, all, time)
+  const { train, test } = sidesOf(all, from(all, start ?? Infinity))
+  return { train: times.some(Number.isNaN) && train.rows > 0 ? selectRows(train, from(train, -Infinity))('passing') : train, test }
 }
 
 /** A group with earlier and later rows gives only one of the two. Its other rows return in the final fit. */

@@ -31,13 +31,13 @@ export function foldsBy(rule: SplitRule, rows: Dataset, seed: number, nSplits = 
   throw new ConfigError(`split: the training rows of ${rows.name} allow no folds — expected more times or groups (use --split random)`)
 }
 
-/** Like {@link TimeSeriesSplit}, but the rows may have any order, and those of one time stay together. Rows without a time are early. */
+/** Like {@link TimeSeriesSplit}, but the rows may have any order, and those of one time stay together. */
 function laterFolds(times: Float64Array, nSplits: number): Fold[] {
   const sorted = times.toSorted()
   const starts = [...new Set(upTo(nSplits).flatMap((fold) => startOfLatest(sorted, (nSplits - fold) / (nSplits + 1)) ?? []))]
   const numbers = Int32Array.from(times.keys())
   return starts.map((start, fold) => [
-    numbers.filter((row) => !(times[row] >= start)),
+    numbers.filter((row) => times[row] < start),
     numbers.filter((row) => times[row] >= start && times[row] < (starts[fold + 1] ?? Infinity)),
   ])
 }

@@ -32,16 +32,20 @@ export const withGroups = (rows: Dataset, tensor: Keys): Dataset =>
 /** The groups of rows that come from {@link withGroups}. */
 export const groupsIn = (rows: Dataset): Keys => groupTensorOf(foldRuleOf(rows)) as Keys
 
-export const hasGroups = ({ kind, column }: SplitRule): boolean => kind === 'distinct' || column !== undefined
+export const keepsCopies = (rule: SplitRule): boolean => rule.kind === 'distinct' || (rule.kind === 'last' && rule.isDistinct === true)
+
+export const hasGroups = (rule: SplitRule): boolean => keepsCopies(rule) || rule.column !== undefined
 
 /** Of an image or another long row, this many values are compared. */
 const comparedValues = 256
 
-/** The positions of the columns in which copies of a row are equal. A copy may have got another id. */
+/** The positions of the columns in which copies of a row are equal. A copy may have got another id, or the date of another export. */
 export function comparedColumns(data: Dataset): number[] {
   if (isSparse(data.features)) return []
   if (!isCheckable(data)) return [...evenRows(widthOf(data), comparedValues)]
-  return columnKinds(tableOf(data)).flatMap(({ kind }, at) => (kind === 'id' ? [] : [at]))
+  const kinds = columnKinds(tableOf(data))
+  const besides = (...left: string[]): number[] => kinds.flatMap(({ kind }, at) => (left.includes(kind) ? [] : [at]))
+  return besides('id', 'date').length > 1 ? besides('id', 'date') : besides('id')
 }
 
 /** A key that copies of a row share. */

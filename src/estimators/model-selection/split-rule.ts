@@ -9,6 +9,8 @@ interface Latest {
   /** The first time that is held out. It replaces `share`. */
   readonly after?: string | undefined
   readonly column?: string | undefined
+  /** Whether copies of a row at other times stay on one side. */
+  readonly isDistinct?: true
 }
 
 /**
@@ -46,7 +48,7 @@ export function parseSplit(text = 'auto', test?: number): SplitRule {
   const share = percent === undefined ? (test ?? defaultShare) : Number(percent) / 100
   const rule = ruleOf(rules, share)
   if (!rule) {
-    const fix = 'write a share with a percent sign, as in random:20%, and two rules as in last:day,by:customer'
+    const fix = 'write the share with a percent sign, as in random:20%, and two rules as in last:day,by:customer'
     throw new ConfigError(faultText('split: unknown notation', notations, `'${text}'`, fix))
   }
   if (!(share >= 0 && share <= largestShare))
@@ -63,16 +65,17 @@ export function parseSplit(text = 'auto', test?: number): SplitRule {
 function ruleOf(text: string, share: number): SplitRule | undefined {
   if (text === 'auto' || text === 'random') return { kind: 'random', share }
   if (text === 'distinct') return { kind: 'distinct', share }
-  const parts = text.split(/,(?=by:|after:|last(?::|$))/)
+  const parts = text.split(/,(?=by:|after:|last(?::|$)|distinct$)/)
   const column = parts.find((part) => /^by:./s.test(part))?.slice('by:'.length)
-  const [ofTime, ...others] = parts.filter((part) => part !== `by:${column}`)
+  const isDistinct = parts.includes('distinct') || undefined
+  const [ofTime, ...others] = parts.filter((part) => part !== `by:${column}` && part !== 'distinct')
   if (others.length > 0 || parts.length > 2) return undefined
-  if (ofTime === undefined) return { kind: 'by', column: column!, share }
+  if (ofTime === undefined) return isDistinct ? undefined : { kind: 'by', column: column!, share }
   // A share without its percent sign is no column.
   const found = /^last(?::(?!0?\.\d+$|\d0$)(?<time>.+))?$/s.exec(ofTime) ?? /^after:(?<time>.+)=(?<after>.+)$/s.exec(ofTime)
   if (!found) return undefined
   const { time, after } = found.groups!
-  return { kind: 'last', share, ...present({ time, after, column }) }
+  return { kind: 'last', share, ...present({ time, after, column, isDistinct }) }
 }
 
 /** The notation of a rule, without its share. */
@@ -81,7 +84,7 @@ export function splitText(rule: SplitRule): string {
   if (rule.kind !== 'last') return groups[0] ?? rule.kind
   const { time, after } = rule
   const latest = time === undefined ? 'last' : after === undefined ? `last:${time}` : `after:${time}=${after}`
-  return [latest, ...groups].join()
+  return [latest, ...groups, ...(rule.isDistinct ? ['distinct'] : [])].join()
 }
 
 /** Says which rows were held out. @param rows - Their number and their noun, such as `80 rows that were held out` */

@@ -13,7 +13,7 @@ import { findGroups } from './find-groups.ts'
 import { correlationAlong, onePerKey } from './likeness.ts'
 import { type CheckedRows, RowChecker } from './row-checker.ts'
 import { isCheckable } from './sample.ts'
-import { timeDirection, timesOf } from './time-order.ts'
+import { areTimestamps, timeDirection, timesOf } from './time-order.ts'
 
 /** With fewer different times, no folds could follow each other. */
 const fewestTimes = 5
@@ -32,15 +32,15 @@ export function chooseSplit(data: Dataset, share: number): SplitRule {
   const time = checker && findTime(data, checker.even, groups?.at, share)
   const names = checker ? keysOfColumns(data) : []
   const common = { share, ...(copies === 0 && { hasFewCopies: true as const }) }
-  // Copies have the same group and the same time, so these rules keep them together, too.
-  if (time) {
-    const reason = groups ? `${time.reason}, and ${groups.reason}` : time.reason
-    return { ...common, kind: 'last', time: names[time.at], ...(groups && { column: names[groups.at] }), reason }
-  }
-  if (groups) return { ...common, kind: 'by', column: names[groups.at], reason: groups.reason }
   // The workers of a large table number their free texts separately, so equal ones have no common key.
-  if (copies === 0 || (lazyOf(data.features) && data.declared?.includes('free text'))) return { ...common, kind: 'random' }
-  return { ...common, kind: 'distinct', reason: `about ${formatShare(copies)} of the rows have a copy` }
+  const hasKeys = copies > 0 && !(lazyOf(data.features) && data.declared?.includes('free text'))
+  // Copies have the same group, so that keeps them together, too.
+  const ofCopies = hasKeys && !groups ? `about ${formatShare(copies)} of the rows have a copy` : undefined
+  const reason = [time?.reason, groups?.reason, ofCopies].filter(Boolean).join(', and ')
+  const related = groups ? { column: names[groups.at] } : ofCopies && { isDistinct: true as const }
+  if (time) return { ...common, kind: 'last', time: names[time.at], ...related, reason }
+  if (groups) return { ...common, kind: 'by', column: names[groups.at], reason }
+  return ofCopies ? { ...common, kind: 'distinct', reason } : { ...common, kind: 'random' }
 }
 
 /** The column by which the rows are ordered in time, or else the date on which the target depends most. */
@@ -54,7 +54,8 @@ function findTime(data: Dataset, { rows, column, likeness }: CheckedRows, groups
     const isOrdered = timeDirection(described) !== 0
     // Beside groups, a split by time costs half of the rows. So their order alone is not enough.
     if (isOrdered && groupsAt === undefined) return { at, strength: info.date ? 3 : 2, reason: `the rows are ordered by ${names[at]}` }
-    if (!likeness || !(isOrdered || info.date || info.words)) return []
+    // A year or a month may describe the row, as the year in which a house was built does.
+    if (!likeness || !(isOrdered || info.date || info.words || areTimestamps(times))) return []
     // The order of the file must not decide between equal times, because it may follow the target.
     const order = unrelated
       .filter((row) => !Number.isNaN(times[row]))
@@ -65,9 +66,9 @@ function findTime(data: Dataset, { rows, column, likeness }: CheckedRows, groups
   return found.toSorted((a, b) => b.strength - a.strength).at(0)
 }
 
-/** Whether each row has a time, and whether the latest ones come near the share. */
+/** Whether most rows have a time, and whether the latest ones come near the share. */
 function canDivide(times: Float64Array, share: number): boolean {
-  if (times.filter(Number.isNaN).length > 0.05 * times.length || new Set(times).size < fewestTimes) return false
+  if (times.filter(Number.isNaN).length > 0.25 * times.length || new Set(times).size < fewestTimes) return false
   const start = startOfLatest(times, share)!
   const latest = times.filter((time) => time >= start).length / times.length
   return share === 0 || (latest > share / 4 && latest < share + 0.3)

@@ -20,15 +20,20 @@ export const baselineRows = ({ kind }: SplitRule, train: Dataset, test: Dataset)
 
 const sampleOf = (rows: Dataset): Dataset => labelledRows(evenSample(rowsAtHand(rows), sampledRows))
 
-/** Widens the interval and lowers the lead by the design effect of the split (Kish, Survey Sampling, 1965). */
+/** Allows for the groups and periods of the held-out rows in their scores. */
 export function withDependence(scores: Scores, rule: SplitRule, train: Dataset, test: Dataset): Scores {
   if (rule.kind === 'random') return scores
   const sample = sampleOf(test)
   const { values: targets } = sample.target!
   const usual = sampleOf(baselineRows(rule, train, test)).target!.values
-  const effects = unitsOf(sample, rule).map((units) => excessVariance(deviationsOf(targets, usual, sample.classes !== undefined), units))
+  const effects = unitsOf(sample, rule).map((units) => excessVariance({ targets, usual, areClasses: sample.classes !== undefined }, units))
   // A sample has only a part of the neighbours of each row.
-  const factor = Math.min(scores.rows, 1 + (Math.max(...effects) * (scores.rows - 1)) / (sample.rows - 1))
+  return widened(scores, 1 + (Math.max(...effects) * (scores.rows - 1)) / (sample.rows - 1))
+}
+
+/** Widens the interval and lowers the lead by a design effect (Kish, Survey Sampling, 1965). */
+export function widened(scores: Scores, effect: number): Scores {
+  const factor = Math.min(scores.rows, effect)
   if (!(factor > leastFactor)) return scores
   const common = { worth: scores.rows / factor, lead: scores.lead / Math.sqrt(factor) }
   if (scores.task === 'classes') return { ...scores, ...common, interval: shareInterval(scores.accuracy, common.worth) }
@@ -52,8 +57,15 @@ export function periodsOf(times: Float64Array): Float64Array {
   return times.map((time) => starts.findLastIndex((start) => start <= time))
 }
 
+/** The targets of the scored rows, and those from which the baseline comes. */
+interface Targets {
+  readonly targets: ArrayLike<number>
+  readonly usual: ArrayLike<number>
+  readonly areClasses: boolean
+}
+
 /** How far each target is from the usual one. Classes count by whether they are the most frequent one. */
-function deviationsOf(targets: ArrayLike<number>, usual: ArrayLike<number>, areClasses: boolean): Float64Array {
+function deviationsOf({ targets, usual, areClasses }: Targets): Float64Array {
   const byClass = Map.groupBy(areClasses ? Array.from(usual) : [], (label) => label)
   const [frequent] = [...byClass].reduce((most, each) => (each[1].length > most[1].length ? each : most), [Number.NaN, []])
   const measured = (values: ArrayLike<number>) => Float64Array.from(values, (value) => (areClasses ? Number(value === frequent) : value))
@@ -62,8 +74,9 @@ function deviationsOf(targets: ArrayLike<number>, usual: ArrayLike<number>, areC
 }
 
 /** By which fraction the variance of a sum exceeds that of independent rows. */
-function excessVariance(deviations: Float64Array, units: Float64Array): number {
-  const sums = new Map<number, number>()
+export function excessVariance(targets: Targets, units: readonly string[] | Float64Array): number {
+  const deviations = deviationsOf(targets)
+  const sums = new Map<string | number, number>()
   for (const [row, unit] of units.entries()) sums.set(unit, (sums.get(unit) ?? 0) + deviations[row])
   return sumOf([...sums.values()].map((sum) => sum ** 2)) / sumOf(deviations.map((value) => value ** 2)) - 1
 }

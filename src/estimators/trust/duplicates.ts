@@ -6,6 +6,7 @@ import { permutation } from '../../base/rng.ts'
 import { evenRows, evenSample, isCheckable, rowsAtHand } from './sample.ts'
 import type { Warning } from './warning.ts'
 import { formatShare } from '../../base/text/format.ts'
+import { sumOf } from '../../base/sums.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
@@ -19,6 +20,8 @@ const [smallestShare, fewestCopies] = [0.1, 5]
 const aboveChance = 3
 /** A row with more copies is rather a frequent case, which new rows will have, too. */
 const mostRepeats = 12
+/** Of the equal rows, at least this share must have the same target. */
+const sameTargets = 0.9
 const shuffleStream = 44
 
 const number = new Float64Array(1)
@@ -134,14 +137,19 @@ export const leastShareOfCopies = (rows: number): number => Math.min(smallestSha
 export function shareOfCopies(data: Dataset, columns: readonly number[]): number {
   const withoutTarget = (rows: Dataset): Dataset => changeDataset(rows, { target: undefined, classes: undefined })
   const atHand = rowsAtHand(data)
-  const { real, byChance, compared } = occurrences(withoutTarget(data), withoutTarget(evenSample(atHand, sampledRows)), columns)
+  const sample = evenSample(atHand, sampledRows)
+  const { real, byChance, compared } = occurrences(withoutTarget(data), withoutTarget(sample), columns)
   const [numbers, places] = [evenRows(data.rows, atHand.rows), evenRows(atHand.rows, sampledRows)]
-  const others = real.map((count, row) => count - Number(numbers[places[row]] < compared))
+  const othersOf = (counts: number[]): number[] => counts.map((count, row) => count - Number(numbers[places[row]] < compared))
+  const others = othersOf(real)
   const copies = others.filter((count) => count > 0 && count <= mostRepeats).length
   // Shuffling changes nothing in a single column, but sentences are not equal by chance.
   const hasSentences = isCheckable(data) && columnKinds(tableOf(data)).some(({ kind }) => kind === 'text')
   const least = Math.max(fewestCopies, leastShareOfCopies(data.rows) * real.length, hasSentences ? 0 : aboveChance * byChance)
-  return copies >= least && 2 * copies > others.filter((count) => count > 0).length ? copies / real.length : 0
+  if (copies < least || 2 * copies <= others.filter((count) => count > 0).length) return 0
+  // Two flights on one route are equal apart from their target, but they are no copies.
+  const withTarget = data.target?.shape.length === 1 ? othersOf(occurrences(data, sample, columns).real) : others
+  return sumOf(withTarget) >= sameTargets * sumOf(others) ? copies / real.length : 0
 }
 
 /** Warns if many held-out rows are copies of training rows. @param means - The option that keeps related rows together */

@@ -13,15 +13,20 @@ import { isSampled, keyOfNumber } from '../../data/rows/fold-plan.ts'
 import { columnOf } from '../../data/rows/views.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
 import { keysOfColumns } from '../model-selection/place-of.ts'
-import { correlationAlong, correlationWithin, onePerKey } from './likeness.ts'
+import { periodOf } from '../model-selection/split-keys.ts'
+import { correlationAlong, correlationWithin, onePerKey, repeatedKeys } from './likeness.ts'
 import type { CheckedRows, RowChecker } from './row-checker.ts'
 
-/** A column with fewer different values has ordinary categories. */
-const fewestGroups = 20
-/** New rows will mostly belong to the known groups if those have more rows on average, as shops and cities have. */
+/** With fewer different values, a column has ordinary categories: one that looks like ids, and any other. */
+const fewestGroups = { named: 10, any: 20 } as const
+/** Fewer numbered texts are rather the levels of a category, such as `A1` to `C9`. */
+const mostCategories = 50
+/** Small groups have at most this many rows on average. */
 const mostGroupRows = 20
-/** The least correlation of the targets within groups: for any column, for one that is named like an id, and for large groups of that. */
-const leastCorrelation = { any: 0.9, named: 0.5, large: 0.98 } as const
+/** The least correlation of the targets within the groups of a column that looks like ids, and of any other. */
+const leastCorrelation = { named: 0.25, any: 0.7 } as const
+/** No group has a larger share of the rows. */
+const largestGroup = 0.25
 /** In other groups, at least this share of the rows follows an earlier one. */
 const leastLater = 0.2
 /** Persons count if at least this share of their rows are not their first. */
@@ -29,7 +34,12 @@ const leastRepeats = 0.02
 /** Each of these columns of a long table takes a pass over its rows. */
 const mostPasses = 3
 
-const unitName = /(^|[^a-z])(subject|speaker|session|device|household|family|case|user|client|member|account)$/i
+/** These name the things that were measured several times. */
+const unitName =
+  /(^|[^a-z])(subject|speaker|author|owner|session|device|household|family|case|user|client|member|account|animal|specimen|sample)$/i
+/** New rows will mostly have the known values of such a column, if each has many rows. */
+const lastingName =
+  /city|town|country|county|state|region|district|zone|zip|post|store|shop|branch|station|product|item|article|sku|movie|song|book|brand|model|categ|type|dep(artmen)?t/i
 
 /** A column that must be kept on one side. */
 export interface Groups {
@@ -85,19 +95,22 @@ function candidatesIn(data: Dataset, checker: RowChecker): Candidate[] {
   const [kinds, persons, names] = [columnKinds(table), personColumns(table), keysOfColumns(data)]
   // In a sample of a long table, the values of small groups seem unique.
   const mayRepeat = (at: number): boolean => kinds[at].kind !== 'id' || (checker.share < 1 && !isUniqueId(table, at))
-  const places = upTo(kinds.length).filter((at) => !['date', 'text'].includes(kinds[at].kind) && !isDeclared(data, at) && mayRepeat(at))
-  const isNamed = (at: number): boolean => isIdName(names[at]) || isCodeName(names[at]) || unitName.test(names[at])
+  const isTime = (at: number): boolean => kinds[at].kind === 'date' || table.columns[at].words?.every((word) => periodOf(word) > 0) === true
+  const places = upTo(kinds.length).filter((at) => kinds[at].kind !== 'text' && !isTime(at) && !isDeclared(data, at) && mayRepeat(at))
+  const isNamed = (at: number): boolean =>
+    isIdName(names[at]) || isCodeName(names[at]) || unitName.test(names[at]) || areNumberedIds(table.columns[at].words)
   // An ordinary sample of a long table has hardly two rows of one small group.
   const maybeSmall = places.filter((at) => isNamed(at) || (table.columns[at].words?.length ?? 0) * mostGroupRows >= data.rows)
   const passed = checker.share < 1 ? [...new Set([...persons.filter(mayRepeat), ...maybeSmall])].slice(0, mostPasses) : []
   return [...new Set([...persons, ...places])].flatMap((at): Candidate | [] => {
     const isPerson = persons.includes(at)
     const whole = passed.includes(at) && [...overSplits(data, rowsOfSomeGroups, { at, share: checker.share })].flat()
-    const sample = whole && whole.length > fewestGroups ? checker.rowsAt(whole) : checker.even
+    const sample = whole && whole.length > fewestGroups.any ? checker.rowsAt(whole) : checker.even
     if (isPerson)
       return hasRepeats(sample.column(at)) ? { at, sample, rank: 0, reason: `${names[at]} names persons with several rows` } : []
     const share = sample === checker.even ? checker.share : 1
-    if (places.length < 2 || !decidesTarget(sample, at, { isNamed: isNamed(at), hasOrder: !table.columns[at].words, share })) return []
+    const facts = { isNamed: isNamed(at), isLasting: lastingName.test(names[at]), hasOrder: !table.columns[at].words, share }
+    if (places.length < 2 || !decidesTarget(sample, at, facts)) return []
     return {
       at,
       sample,
@@ -106,6 +119,10 @@ function candidatesIn(data: Dataset, checker: RowChecker): Candidate[] {
     }
   })
 }
+
+/** Whether there are many texts such as `P0017`. */
+const areNumberedIds = (words: readonly string[] = []): boolean =>
+  words.length > mostCategories && words.slice(0, mostCategories).every((word) => /^\p{L}{1,10}[-_ ]?\d+$/u.test(word))
 
 /** A user who declares a column as categories expects the same ones in new rows. */
 const isDeclared = ({ declared }: Dataset, at: number): boolean => declared?.[at] === 'categorical'
@@ -117,23 +134,27 @@ function hasRepeats(keys: Float64Array): boolean {
 
 interface ColumnFacts {
   readonly isNamed: boolean
+  readonly isLasting: boolean
   readonly hasOrder: boolean
   /** The fraction of the rows of each group that the sample has. */
   readonly share: number
 }
 
-function decidesTarget({ rows, column, likeness, classes }: CheckedRows, at: number, { isNamed, hasOrder, share }: ColumnFacts): boolean {
+function decidesTarget({ rows, column, likeness, classes }: CheckedRows, at: number, facts: ColumnFacts): boolean {
+  const { isNamed, isLasting, hasOrder, share } = facts
+  const kind = isNamed ? 'named' : 'any'
   if (!likeness) return false
   const keys = column(at)
-  const firsts = onePerKey(rows, keys)
+  const present = rows.filter((row) => !Number.isNaN(keys[row]))
+  const firsts = onePerKey(present, keys)
   // A column with one category per class is a copy of the target under other names.
-  if (firsts.length < fewestGroups || firsts.length <= classes) return false
-  // A few equal measurements are no groups.
-  if (rows.length - firsts.length < leastLater * share * rows.length) return false
-  const isSmall = rows.length / firsts.length <= Math.max(mostGroupRows * share, 1.5)
-  if (!isSmall && !isNamed) return false
-  const least = isSmall ? leastCorrelation[isNamed ? 'named' : 'any'] : leastCorrelation.large
-  if (correlationWithin(rows, keys, likeness) < least) return false
+  if (firsts.length < fewestGroups[kind] || firsts.length <= classes) return false
+  // A few equal measurements, or many zeros, are no groups.
+  if (present.length - firsts.length < leastLater * share * rows.length) return false
+  const sizes = repeatedKeys(present, keys).map(({ length }) => length)
+  if (sizes.length < fewestGroups[kind] || Math.max(...sizes) > largestGroup * rows.length) return false
+  const isSmall = present.length / firsts.length <= Math.max(mostGroupRows * share, 1.5)
+  if ((isLasting && !isSmall) || correlationWithin(rows, keys, likeness) < leastCorrelation[isLasting ? 'any' : kind]) return false
   // Numbers are measures if close ones have similar targets, too.
   const byValue = firsts.toSorted((a, b) => keys[a] - keys[b])
   return isNamed || !hasOrder || correlationAlong(byValue, likeness, 2) === 0

@@ -2,6 +2,7 @@ import type { Search } from '../charts/leaderboard.ts'
 import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
 import type { Pipeline } from '../pipeline.ts'
 import type { HeldOut } from '../model-selection/hold-out.ts'
+import { comparedColumns, keepsCopies } from '../model-selection/split-keys.ts'
 import { DriftCheck } from './drift.ts'
 import { duplicateWarnings } from './duplicates.ts'
 import { formatPercent } from '../../base/text/format.ts'
@@ -47,13 +48,14 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
   // If the held-out rows already have new values in a column, memorising it does not raise the score.
   // With `distinct`, equal values come from copies.
   const isHeldOut = ({ column }: Warning): boolean =>
-    rule.kind === 'distinct' || columns.some(({ at, label }) => label === column && isUnseen(parts, at))
+    keepsCopies(rule) || columns.some(({ at, label }) => label === column && isUnseen(parts, at))
   const leaks = found.filter((warning) => warning.code !== 'groups' || !isHeldOut(warning))
   const noSignal = search ? noSignalWarnings(search) : []
   const extremes = extremeValueWarnings(all)
   if (!test) return [...leaks, ...extremes, ...noSignal]
+  const compared = new Set(comparedColumns(all))
   const scores = known ?? (await scoreHeldOut(model, parts)).scores
-  const places = columns.map(({ at }) => at)
+  const places = columns.map(({ at }) => at).filter((at) => compared.has(at))
   return [
     ...leaks,
     ...extremes,

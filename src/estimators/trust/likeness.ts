@@ -1,5 +1,6 @@
 /** Measures whether related rows, such as those of one patient or one week, have more similar targets than any two rows. */
 import { sumOf } from '../../base/sums.ts'
+import { scrambled } from '../../data/rows/fold-plan.ts'
 
 /** The likeness of the targets of two rows. Its mean is 0 for unrelated rows, and 1 for a row and itself. */
 export type Likeness = (row: number, other: number) => number
@@ -58,16 +59,22 @@ export function correlationAlong(order: readonly number[], likeness: Likeness, r
   return pairs.correlation
 }
 
-/** The correlation of each of some rows with the last one before it that has the same key. */
+/** A few frequent values, such as 0, must not speak for a whole column. */
+const mostPairsOfKey = 10
+
+/** The correlation of random pairs of some rows that have the same key. Neighbours would be alike in any file that is sorted by its target. */
 export function correlationWithin(rows: readonly number[], keys: Float64Array, likeness: Likeness): number {
   const pairs = new Pairs(likeness)
-  const last = new Map<number, number>()
-  for (const row of rows) {
-    if (Number.isNaN(keys[row])) continue
-    if (last.has(keys[row])) pairs.add(row, last.get(keys[row])!)
-    last.set(keys[row], row)
+  for (const group of repeatedKeys(rows, keys)) {
+    const some = group.toSorted((a, b) => scrambled(a, 1) - scrambled(b, 1)).slice(0, mostPairsOfKey + 1)
+    for (let at = 1; at < some.length; at++) pairs.add(some[at - 1], some[at])
   }
   return pairs.correlation
+}
+
+/** The rows of each key that several of them have. */
+export function repeatedKeys(rows: readonly number[], keys: Float64Array): number[][] {
+  return [...Map.groupBy(rows, (row) => keys[row])].flatMap(([key, group]) => (group.length > 1 && !Number.isNaN(key) ? [group] : []))
 }
 
 /** One of the rows for each key. Rows without a key are all kept. */

@@ -48,6 +48,8 @@ export interface Profile {
   readonly testRows?: number | undefined
   /** The column that weighted the rows. */
   readonly weight?: string | undefined
+  /** The notation of the rule by which rows were held out. */
+  readonly split?: string | undefined
   /** Shows `tutti evaluate` whether a file has many of the training rows. */
   readonly seen?: SeenRows | undefined
   /** Notes for all predictions, whatever their rows. */

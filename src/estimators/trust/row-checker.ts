@@ -1,6 +1,7 @@
 /** The samples from which the checks choose a split. */
 import { upTo } from '../../base/up-to.ts'
-import type { Dataset } from '../../data/dataset.ts'
+import { mean } from '../../base/statistics.ts'
+import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { tableOf } from '../../data/preprocessing/table.ts'
 import { labelledRows } from '../../data/rows/unlabelled.ts'
 import { widthOf } from '../../data/sparse.ts'
@@ -11,12 +12,23 @@ import { checkedRows, evenRows, evenSample, rowsAtHand, sampleAt } from './sampl
 export interface CheckedRows {
   /** Their positions in the sample, with only one of each set of copies. */
   readonly rows: readonly number[]
-  /** Undefined unless each row has one target. */
+  /** Undefined without a target. */
   readonly likeness: Likeness | undefined
   /** The number of classes, or 0. */
   readonly classes: number
   /** The values of all rows of the sample. */
   readonly column: (at: number) => Float64Array
+}
+
+/** Of several targets, only the first ones are compared. */
+const mostTargets = 8
+
+/** The mean likeness of the targets of a row. */
+function likenessOfAll({ values, shape }: Tensor, areClasses: boolean): Likeness {
+  const width = values.length / shape[0]
+  const columnAt = (at: number): Float64Array => Float64Array.from({ length: shape[0] }, (_, row) => values[row * width + at])
+  const all = upTo(Math.min(width, mostTargets)).map((at) => likenessOf(columnAt(at), areClasses))
+  return all.length === 1 ? all[0] : (row, other) => mean(all.map((likeness) => likeness(row, other)))
 }
 
 export class RowChecker {
@@ -55,7 +67,7 @@ export class RowChecker {
     const copied = this.#copied?.map(column)
     const all = upTo(sample.rows)
     const rows = copied ? [...new Map(all.map((row) => [copied.map((values) => values[row]).join(), row])).values()] : all
-    const likeness = target?.shape.length === 1 ? likenessOf(target.values, classes !== undefined) : undefined
+    const likeness = target && likenessOfAll(target, classes !== undefined)
     return { rows, likeness, classes: classes?.length ?? 0, column }
   }
 }

@@ -26,7 +26,7 @@ export interface SeenRows {
 export type SketchLayout = Pick<SeenRows, 'columns'> & { readonly size: number }
 
 const mostColumns = 8
-const sizes = { least: 16, most: 2048, rowsEach: 4 } as const
+const sizes = { least: 16, most: 2 ** 14, rowsEach: 4 } as const
 /** Chance gives this many standard errors for about one of 5,000 files. */
 const clearLead = 3.5
 /** A smaller share of known rows hardly changes a score. */

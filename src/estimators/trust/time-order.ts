@@ -1,5 +1,5 @@
-import type { SplitRule } from '../model-selection/split-rule.ts'
-import { periodOf } from '../model-selection/split-keys.ts'
+import { type SplitRule, splitText } from '../model-selection/split-rule.ts'
+import { keepsCopies, periodOf } from '../model-selection/split-keys.ts'
 import type { Column } from '../../data/preprocessing/table.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
 import { word } from '../../base/rng.ts'
@@ -13,6 +13,10 @@ const orderedShare = 0.97
 const fewestPairs = 15
 const pairStream = 43
 
+/** Whether all values are seconds or milliseconds since 1970, from 1995 to 2039. */
+export const areTimestamps = (values: Float64Array): boolean =>
+  [1, 1000].some((unit) => values.every((value) => Number.isNaN(value) || (value >= 8e8 * unit && value < 2.2e9 * unit)))
+
 /** The values of a column as points in time, or undefined if neither its name nor its values suggest that it has any. */
 export function timesOf({ name, words, date, values }: Column): Float64Array | undefined {
   if (words) {
@@ -23,8 +27,7 @@ export function timesOf({ name, words, date, values }: Column): Float64Array | u
     date !== undefined ||
     timeName.test(name.replaceAll(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()) ||
     areAll((value) => Number.isInteger(value) && value >= 1900 && value < 2100) ||
-    // Seconds or milliseconds since 1970, from 1995 to 2039.
-    [1, 1000].some((unit) => areAll((value) => value >= 8e8 * unit && value < 2.2e9 * unit))
+    areTimestamps(values)
   return isTime ? values : undefined
 }
 
@@ -46,13 +49,19 @@ export function timeDirection(column: Column): number {
 /** Warns if the rows are ordered by time, unless the latest rows are held out. */
 export function timeOrderWarnings(columns: readonly SampledColumn[], rule: SplitRule): Warning[] {
   const { kind } = rule
-  // The checks leave out the time if it says nothing about other groups.
-  if (rule.reason !== undefined || (rule.kind === 'last' && rule.time !== undefined)) return []
+  if (rule.kind === 'last' && rule.time !== undefined) return []
   const directions = columns.map(timeDirection)
   const [rising, falling] = [1, -1].map((direction) => columns.find((_, at) => directions[at] === direction))
   const ordered = rising ?? falling
   if (!ordered || (rising && kind === 'last')) return []
-  const fix = `use --split ${shellWord(`last:${ordered.key}`)}`
+  const later: SplitRule = {
+    kind: 'last',
+    share: rule.share,
+    time: ordered.key,
+    column: rule.column,
+    ...(keepsCopies(rule) && { isDistinct: true }),
+  }
+  const fix = `use --split ${shellWord(splitText(later))}`
   return [timeOrderWarning(ordered.label, rising !== undefined, kind, fix)]
 }
 

@@ -77,7 +77,7 @@ function explosion(losses: readonly { readonly step: number; readonly loss: numb
   if (others.length === 0 || last <= explodedFactor * Math.max(1, Math.abs(first!.loss))) return undefined
   const what = `train: the loss has grown from ${formatNumber(first!.loss)} to ${formatNumber(last)}`
   const message = `${what} — expected it to fall (lower the learning rate, or set gradClipNorm)`
-  return { code: 'DIVERGED', message, details: { step: others.at(-1)!.step } }
+  return { code: 'DIVERGED', message, details: { step: others.at(-1)!.step, hasExploded: true } }
 }
 
 /** A run may resume after the user has repaired its environment or its system, but its two parts are then not one experiment. */

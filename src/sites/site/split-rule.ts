@@ -49,7 +49,9 @@ export function usualSplit(columns: readonly Column[], note: (text: string) => v
     declared: features.map(() => 'categorical'),
     target: { dtype: 'float64', shape: [rows], values: last.values.map((value) => value || 0) },
   })
-  const rule = chooseSplit(data, 0.2)
+  const chosen = chooseSplit(data, 0.2)
+  // A site has one rule, and the time keeps exact copies together.
+  const rule = chosen.kind === 'last' ? { kind: chosen.kind, time: chosen.time, share: chosen.share, reason: chosen.reason! } : chosen
   if (rule.reason === undefined) return {}
   note(shownText(`the rule split is ${splitText(rule)}, because ${rule.reason}`))
   return { split: splitText(rule) }

@@ -9,6 +9,7 @@ import { defaultRunFolder } from '../../run/launch/run-config.ts'
 import { nameOfData } from '../read/load-data.ts'
 import { noteRowsRead } from '../read/local-copies.ts'
 import { judgeFile, scoreFile } from './judge-file.ts'
+import { withRelatedRows } from './related-rows.ts'
 import { readTruth } from './read-truth.ts'
 import { type EvaluateFlags, type Evaluation, evaluationOf, reportPath } from './evaluation.ts'
 import { openAnswerer, openNetwork, rankerOf } from '../predict/open-answerer.ts'
@@ -65,7 +66,8 @@ async function evaluateAny(from: string, file: string, flags: EvaluateFlags, cal
     noteRowsRead(file, truth.sums.rows, output)
     requireWritable(report)
     clock.enter('score')
-    return await scoreFile(job, truth)
+    const found = await scoreFile(job, truth)
+    return { ...found, scores: await withRelatedRows(found.scores, truth, profile?.split ?? 'random', flags) }
   })
   await stop.close()
   stop.signal.throwIfAborted()

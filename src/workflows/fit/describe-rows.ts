@@ -16,6 +16,7 @@ type Model = { [answerer](): Answerer }
 interface RowFacts {
   /** The column that weighted the rows. */
   readonly weight?: string | undefined
+  readonly split?: string | undefined
   /** Whether the training rows are private, so that these are the held-out ones. */
   readonly isPrivate?: boolean
 }
@@ -26,20 +27,21 @@ export function describeRows(
   rows: Dataset,
   model: Model,
   note: (text: string) => void,
-  { weight, isPrivate }: RowFacts = {},
+  { weight, split, isPrivate }: RowFacts = {},
 ): void {
   const unused = unusedColumns(model[answerer]())
   // The rows of a group stay at their sites, so only the names of their table and target are kept.
   const hasOwners = ownersOf(rows) !== undefined
   const seen = hasOwners || isPrivate ? undefined : sketchOf(rows, (name) => !unused.has(name))
-  const profile = { ...(hasOwners ? namesOf(rows) : { ...profileOf(rows, unused), testRows: rows.test?.rows }), weight, seen }
+  const profile = { ...(hasOwners ? namesOf(rows) : { ...profileOf(rows, unused), testRows: rows.test?.rows }), weight, split, seen }
   for (const error of [writeFailure(() => saveProfile(dir, profile)), !hasOwners && writeFailure(() => saveBackground(dir, rows, unused))])
     if (error) note(error.message)
 }
 
 /** Like {@link describeRows}, but only if the run has saved a network, and its rows are a table. Private rows stay out. */
 export function describeNetworkRows(dir: string, rows: Dataset, note: (text: string) => void): void {
-  const open = readSummary(dir)?.privacy ? rows.test : rows
+  const { privacy, judgement } = readSummary(dir) ?? {}
+  const open = privacy ? rows.test : rows
   if (open && isTable(rows) && existsSync(join(dir, 'model.onnx')))
-    describeRows(dir, open, loadModel(dir), note, { isPrivate: open !== rows })
+    describeRows(dir, open, loadModel(dir), note, { split: judgement?.split.rule, isPrivate: open !== rows })
 }

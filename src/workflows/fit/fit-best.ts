@@ -136,12 +136,12 @@ const instant = 0.5
  * @returns the path, if a model was saved
  */
 async function saveEarlyModel(
-  { parts, folder, complete }: Workflow,
+  { parts, folder, complete, hasThreshold }: Workflow,
   how: AutofitOptions,
   plan: SearchPlan,
   embedded?: Embedded,
 ): Promise<string | undefined> {
-  if (!folder || existsSync(folder.file.path)) return undefined
+  if (!folder || hasThreshold || existsSync(folder.file.path)) return undefined
   const { train, weights } = parts
   const { estimators, fixed } = requestOf(parts, how)
   const rows = Math.min(train.rows, most.rows)

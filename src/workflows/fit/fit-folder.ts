@@ -18,6 +18,7 @@ import { confusionChart } from '../../estimators/trust/report/classes.ts'
 import { importanceChart } from '../../estimators/trust/report/findings.ts'
 import { reportPage } from '../../estimators/trust/report/page.ts'
 import { recordedScore } from '../../estimators/trust/held-out-scores.ts'
+import { splitText } from '../../estimators/model-selection/split-rule.ts'
 import { describeRows } from './describe-rows.ts'
 import { type FitState, fitStateFile, hasCheckpoint, readFitState, rulesOfFit } from './fit-state.ts'
 import { FittedFile } from './fitted-file.ts'
@@ -171,7 +172,7 @@ export class FitFolder {
         promisesPrivacy(this.#options) ? openRows(parts.test) : model === scored ? parts.train : parts.all,
         model,
         (text) => this.#listener.onNote(text),
-        { weight: parts.weights?.column, isPrivate: promisesPrivacy(this.#options) },
+        { weight: parts.weights?.column, split: splitText(parts.rule), isPrivate: promisesPrivacy(this.#options) },
       )
       if (search) this.#files.onnx = this.#saveOnnx(model)
     }

@@ -38,7 +38,8 @@ export function rowsHere(table: Dataset, options: WorkflowOptions): RowPlace {
     table,
     task,
     divide({ findsSerialNumbers, choosesSplit }) {
-      const isRandom = !table.test && (task === 'nothing' || !choosesSplit)
+      // Private rows must not decide which rows are held out.
+      const isRandom = !table.test && (task === 'nothing' || !choosesSplit || promisesPrivacy(options))
       const asked = { split: split ?? (isRandom ? 'random' : undefined), test: task === 'nothing' ? 0 : test, seed }
       const heldOut = withWeights(holdOut(table, asked), weight)
       return findsSerialNumbers && task !== 'nothing' ? withSerialNumbers(heldOut) : heldOut

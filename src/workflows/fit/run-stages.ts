@@ -64,6 +64,7 @@ export async function runStages(place: RowPlace, options: WorkflowOptions, liste
     parts,
     task,
     isPrivate,
+    hasThreshold: threshold !== undefined,
     refits: refit && !isPrivate && parts.train !== parts.all,
     folder,
     listener,

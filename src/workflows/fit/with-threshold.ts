@@ -5,6 +5,7 @@ import { labelledRows } from '../../data/rows/unlabelled.ts'
 import { take } from '../../data/rows/take.ts'
 import { searchRows } from '../../estimators/automl/search-rows.ts'
 import { FixedThresholdClassifier } from '../../estimators/ensemble/fixed-threshold.ts'
+import { withoutThreshold } from '../../estimators/explain/model-outputs.ts'
 import { withTargetInMemory } from '../../estimators/matrix.ts'
 import { pick } from '../../estimators/model-selection/rows.ts'
 import { Pipeline } from '../../estimators/pipeline.ts'
@@ -23,10 +24,9 @@ export async function withThreshold(workflow: Workflow, candidate: Candidate, as
   const { goal, positive } = asked
   const value = typeof goal === 'number' ? goal : thresholdFor(goal, ...(await foldAnswers(workflow, candidate, asked)))
   const decided = (pipeline: Pipeline): Pipeline => {
-    const last = pipeline.estimator_
     // A resumed fit may have saved its threshold already.
-    const plain = last instanceof FixedThresholdClassifier ? (last.estimator_ as AnyEstimator) : last
-    const steps = [...pipeline.steps_.slice(0, -1), FixedThresholdClassifier.ofFitted(plain, value, positive)]
+    const plain = withoutThreshold(pipeline)
+    const steps = [...plain.steps_.slice(0, -1), FixedThresholdClassifier.ofFitted(plain.estimator_, value, positive)]
     return Pipeline.ofFitted(steps as unknown as [AnyEstimator])
   }
   const scored = decided(candidate.scored)

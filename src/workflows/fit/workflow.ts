@@ -96,6 +96,8 @@ export interface Workflow {
   readonly task: Task
   /** Whether a fit on `parts.all` follows the scores. */
   readonly refits: boolean
+  /** Whether the model gets a threshold. Without it, an early model would give other answers than the user has asked for. */
+  readonly hasThreshold?: boolean
   /** Whether the fit promises differential privacy for the training rows. */
   readonly isPrivate?: boolean
   readonly folder: FitFolder | undefined

@@ -20,6 +20,8 @@ interface Holding {
   readonly seed?: number | undefined
   /** The most rows to use. They are evenly spaced, because folders list their classes one after the other. */
   readonly rows?: number | undefined
+  /** Whether the run promises differential privacy. */
+  readonly isPrivate?: boolean
   readonly rowRules?: { readonly choosesSplit: boolean }
 }
 
@@ -32,7 +34,7 @@ export interface HeldOutFiles extends Collection {
 /** Holds out files by the rules for tables, unless the collection has its own test rows and `split` is not set. */
 export function holdOutFiles(
   collection: Collection,
-  { split, seed = 1, rows = Number.POSITIVE_INFINITY, rowRules }: Holding,
+  { split, seed = 1, rows = Number.POSITIVE_INFINITY, rowRules, isPrivate }: Holding,
 ): HeldOutFiles {
   const examples = evenSample(split === undefined ? collection.examples : allExamples(collection), rows)
   if (collection.test && split === undefined) return { ...collection, examples }
@@ -41,7 +43,7 @@ export function holdOutFiles(
   // A file with several rows must not be both trained on and scored.
   const files = [...new Map(examples.map((example) => [example.path, example])).values()]
   const table = standIn(collection, files, rule.column)
-  const isChosen = isAutomatic(split) && rowRules?.choosesSplit !== false
+  const isChosen = isAutomatic(split) && rowRules?.choosesSplit !== false && !isPrivate
   const parts = divideFiles(table, files, isChosen ? chooseSplit(table, rule.share) : rule, isChosen, seed)
   const { test } = parts
   if (!test && split !== undefined)

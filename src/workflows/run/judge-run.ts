@@ -1,5 +1,8 @@
 /** Compares a trained network with the simplest baseline, as a fit does. */
 import { upTo } from '../../base/up-to.ts'
+import { mean } from '../../base/statistics.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { take } from '../../data/rows/take.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { labelledRows } from '../../data/rows/unlabelled.ts'
 import type { RunJudgement } from '../../engine/records/record.ts'
@@ -16,6 +19,9 @@ import { predictsTokens } from '../../nn/shorten.ts'
 /** A verdict needs no more rows than these. A pretrained model takes far longer for each. */
 const mostRows = { usual: 10_000, pretrained: 1000 } as const
 
+/** More values for a row are rather an array, such as an image, than a list of targets. */
+const mostTargets = 100
+
 /** The held-out rows of a run, and how they were chosen. */
 export interface Judging {
   readonly rule: SplitRule
@@ -23,16 +29,38 @@ export interface Judging {
   readonly test: Dataset
 }
 
-/** Undefined unless the network predicts one class or one value for each row. */
+/** Undefined unless the network predicts one class, or some values or labels, for each row. */
 export async function judgeNetwork(model: TrainedModel, judging: Judging, choice: DeviceChoice): Promise<RunJudgement | undefined> {
-  if (judging.test.target?.shape.length !== 1 || predictsTokens(model.model)) return undefined
-  const test = labelledRows(evenSample(rowsAtHand(judging.test), mostRows[model.origin ? 'pretrained' : 'usual']))
+  const { shape = [], dtype } = judging.test.target ?? {}
+  const areSeveral = shape.length === 2 && dtype !== 'int32'
+  if ((shape.length !== 1 && !areSeveral) || predictsTokens(model.model)) return undefined
+  if (areSeveral && shape[1]! > mostTargets) return undefined
+  const most = mostRows[model.origin ? 'pretrained' : 'usual'] / (shape[1] ?? 1)
+  const test = labelledRows(evenSample(rowsAtHand(judging.test), Math.ceil(most)))
   const { classes } = test
   const { values, labels, probabilities } = await model.predict(test, choice)
+  if (areSeveral) return judgeTargets(probabilities ?? values, { ...judging, test })
   if (classes ? !labels : values.length !== test.rows) return undefined
   const predicted = classes ? labels!.map((label) => classes.indexOf(label)) : values
   const outputs = { values: Float64Array.from(probabilities ?? values), classes: model.classes ?? [] }
   return judgePredictions(predicted, { ...judging, test }, outputs)
+}
+
+/** Judges all targets of the rows together, each as its distance from its own mean. */
+function judgeTargets(predicted: Float32Array, { rule, test }: Judging): RunJudgement | undefined {
+  const { values: truth } = test.target!
+  const width = truth.length / test.rows
+  if (predicted.length !== truth.length) return undefined
+  const means = upTo(width).map((at) => mean(upTo(test.rows).map((row) => truth[row * width + at]!)))
+  const centred = (values: ArrayLike<number>): Float64Array<ArrayBuffer> =>
+    Float64Array.from(values, (value, at) => value - means[at % width]!)
+  const target = { dtype: 'float64', shape: [truth.length], values: centred(truth) } as const
+  const repeated = take(
+    changeDataset(test, { target: undefined, classes: undefined }),
+    upTo(truth.length).map((at) => Math.floor(at / width)),
+  )
+  const cells = changeDataset(repeated, { target })
+  return judgePredictions(centred(predicted), { rule, train: cells, test: cells })
 }
 
 /** @param predicted - A value or the position of a class, for each row of `test`. The baseline is the best constant for these rows */

@@ -1,5 +1,5 @@
 import type { Collection } from '../../data/media/collection.ts'
-import type { Recipe, RecipeOptions } from './recipe.ts'
+import { holdingOf, type Recipe, type RecipeOptions } from './recipe.ts'
 import type { ScoreModel } from '../../experiments/workloads/workload.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { holdOutFiles } from '../media/hold-out-files.ts'
@@ -10,7 +10,7 @@ import { scoreRunOnFiles } from '../media/score-files.ts'
 
 /** Lets the workers decode recordings, images or clips. The workload then scores the test files, and writes their report. */
 export async function mediaRecipe(all: Collection, given: TrainedModel | undefined, options: RecipeOptions): Promise<Recipe> {
-  const collection = holdOutFiles(all, options)
+  const collection = holdOutFiles(all, holdingOf(options))
   const reason = collection.parts && reasonText(collection.parts.rule)
   if (reason) options.note(reason)
   const files = await mediaWorkload(collection, options.id, { ...options, given })

@@ -62,8 +62,14 @@ interface Task {
   recipe(material: Material, options: RecipeOptions): Promise<Recipe>
 }
 
+/** The options that decide which rows are held out. */
+export const holdingOf = (options: RecipeOptions) => ({
+  ...options,
+  isPrivate: options.system?.isPrivate?.(options.systemOptions ?? {}) === true,
+})
+
 async function rowsOf({ data }: Material, options: RecipeOptions, mostTestRows?: number) {
-  return (await import('../read/test-rows.ts')).withTestRows(data as Dataset, options, mostTestRows)
+  return (await import('../read/test-rows.ts')).withTestRows(data as Dataset, holdingOf(options), mostTestRows)
 }
 
 /** Lets the workload compare its network with a baseline. */

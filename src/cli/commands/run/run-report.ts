@@ -80,7 +80,8 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
 
 /** The verdict on a network, and the classes that it misses. */
 export function judgementText({ verdict, unfound = [] }: RunJudgement): string {
-  const missed = unfound.length === 0 ? '' : ` It never finds ${listed(unfound.map((name) => `'${name}'`))}.`
+  const missed =
+    unfound.length === 0 || verdict.text.includes('finds no row') ? '' : ` It never finds ${listed(unfound.map((name) => `'${name}'`))}.`
   return `Verdict: ${verdict.headline}\n${wrapText(shownText(verdict.text + missed))}`
 }
 

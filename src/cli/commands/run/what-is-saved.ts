@@ -22,6 +22,8 @@ export function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: Fa
   // The command below replaces the library's advice.
   const notes = [message.replace(' (resume from the last checkpoint)', '')]
   if (keepBest && isLost && details['best.onnx'] === undefined) notes.push('no model had been scored yet, so there is no best one')
+  // The last checkpoint of an exploded run has the ruined model.
+  if (details['hasExploded']) return error
   if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
     notes.push(`resume with: ${resumeCommand(dir)}`)
   else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
