@@ -30,6 +30,7 @@ const passedOn =
   'fabric workers threadsPerProcess hosts hostsFrom minWorkers restarts mpirunArgs ports kit trustedNetwork memory passes reproducible timeoutMs network faults onEvent workload'
 const refused = {
   positive: 'a',
+  threshold: 0.3,
   split: 'last',
   test: 0.3,
   refit: false,

@@ -49,7 +49,7 @@ describe('as in Python', () => {
   })
 
   it.each(['bert-classifier', 'distilbert', 'roberta'])('%s stays a classifier under another class name', async (name) => {
-    await using model = await loadPretrained(changedFiles(folder, name, { 'config.json': { architectures: ['ReviewModel'] } }))
+    await using model = await loadCutting(changedFiles(folder, name, { 'config.json': { architectures: ['ReviewModel'] } }))
     expect(farthest((await model.predict(expected.texts)).values, expected.tiny[name]!)).toBeLessThan(2e-5)
     expect(warn.mock.calls.join()).toContain('ReviewModel')
   })

@@ -279,13 +279,14 @@ describe('ensembles', () => {
 it('autofit', long, async () => {
   const result = strict(async (options) => {
     const best = await tutti.autofit(table, { estimators: ['gaussian-nb'], trials: 1, workers: 1, ...options })
-    return [best.leaderboard.map(({ score }) => score), best.tried, best.testScores, await best.model.predictProba(x)]
+    return [best.leaderboard.map(({ score }) => score), best.tried, best.testScores, best.threshold, await best.model.predictProba(x)]
   })
   const tuned = { estimators: ['logistic-regression'] }
   const cases: Cases = {
     ...tried({ ...tuned, set: { varSmoothing: 1 }, metric: 'f1', positive: 0, refit: false, split: 'last', test: 0.4, seed: 2 }),
     ...callback('onProgress', result),
     ...aborted,
+    threshold: { value: 0.1 },
     trials: { value: 2, with: tuned },
     minutes: { value: 1e-9, with: { ...tuned, trials: 3 } },
     ensemble: { value: false, with: { estimators: ['gaussian-nb', 'logistic-regression', 'multinomial-nb'] } },

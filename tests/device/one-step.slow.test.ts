@@ -72,9 +72,9 @@ describe.skipIf(lacksPlugins())('in one step on the device', () => {
   it('names the step at which the loss diverged, and keeps the checkpoint before it', async () => {
     const spec = { optimizer: optim.sgd({ learningRate: 1e4, weightDecay: 0.1 }), fabric: 'virtual', evaluateEvery: 24 } as const
     const out = join(home, 'diverged')
-    await run({ ...spec, ...onDevice, until: { steps: 2 }, out })
+    await run({ ...spec, ...onDevice, until: { steps: 1 }, out })
     for (const more of [{}, { ...onDevice, resume: out }]) await expect(run({ ...spec, ...more })).rejects.toThrow(/infinite at step 6 /)
-    expect(readdirSync(join(out, 'checkpoint'))).toEqual(['latest.json', expect.stringMatching(/^step-[2-5]\./)])
+    expect(readdirSync(join(out, 'checkpoint'))).toEqual(['latest.json', expect.stringMatching(/^step-[1-5]\./)])
   })
 
   describe('with frozen weights', () => {
