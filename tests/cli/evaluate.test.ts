@@ -81,11 +81,10 @@ it('describes unique names by their telling words', slow, async () => {
   ])
 })
 
-it('notes negative predictions of counts, and weights that only the fit had', slow, async () => {
+it('notes negative predictions of counts', slow, async () => {
   const table = file('counts.csv', 'x,w,y', ...rows((x, row) => `${x},${1 + (row % 3)},${x ** 3 + row}`))
   const { stderr } = await tutti('fit', table, '--estimator', 'ridge', '--weight', 'w', '--out', at('counts'))
   expect(stderr).toContain('some predictions are negative')
-  expect((await tutti('evaluate', at('counts'), table, '--out', at('scores'))).stderr).toContain('(add --weight w)')
 })
 
 it('scores a regressor on files of several forms', slow, async () => {

@@ -34,7 +34,7 @@ it.each([
   [['--metric', 'rmse'], '--task values'],
   [['--estimator', 'ridge,lasso'], '--task values'],
   [['--metric', 'f1', '--positive', '5'], 'expected two classes, got 5'],
-  [['--positive', '5'], 'expected --metric f1'],
+  [['--positive', '5'], 'expected two classes, got 5'],
   [['--data', 'other.csv'], 'two tables'],
 ])('rejects %s for ratings', async (flags, advice) => {
   const { exitCode, stderr } = await tutti(...fitOf(100, (row) => 1 + (row % 5)), ...flags)

@@ -93,11 +93,10 @@ describe('spoken words', () => {
     expect(await result('evaluate @of-paths @words/gone.csv --out @path-scores')).toMatchObject({ rows: 1 })
   })
 
-  it('give a warning if a model learns from their paths', slow, async () => {
-    const { warnings } = await result('fit @words/list.csv --estimator logistic-regression --out @fit-of-paths')
-    expect(warnings).toContainEqual({ code: 'leak', column: 'path', message: expect.stringContaining('reads only their paths') })
-    const { stderr } = await command('run --data @words/list.csv --categorical speaker --steps 1 --out @run-of-paths')
-    expect(stderr).toContain('warning: path names recordings')
+  it('are never learned from their paths', slow, async () => {
+    const fit = await command('fit @words/list.csv --estimator logistic-regression --out @fit-of-paths')
+    const run = await command('run --data @words/list.csv --categorical speaker --steps 1 --out @run-of-paths')
+    for (const { stderr } of [fit, run]) expect(stderr).toContain('not learned, because a path may give the target away: path')
   })
 
   it('are served by their content, and never by their path', slow, async () => {

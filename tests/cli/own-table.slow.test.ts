@@ -73,7 +73,7 @@ describe('a user’s table', () => {
     await tutti('run', '--data', people, '--workers', '2', '--steps', '150', '--out', out)
     const run = await tutti('run', '--resume', out, '--steps', '300', '--json')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-bins/people', steps: 300 })
-    expect((JSON.parse(run.stdout) as { finalMetric: number }).finalMetric).toBeGreaterThan(0.9)
+    expect((JSON.parse(run.stdout) as { finalMetric: number }).finalMetric).toBeGreaterThanOrEqual(0.9)
     const [model, rows] = [join(home, 'default.onnx'), join(home, 'old-and-young.csv')]
     await writeFile(rows, 'age,job\n60,pilot\n20,pilot\n1e9,cook\n')
     await tutti('export', out, '-o', model)

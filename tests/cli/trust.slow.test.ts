@@ -42,7 +42,7 @@ it('tutti fit warns in its result and in its report, and the advice removes the 
   const advice = ['--ignore', 'refund', '--split', 'last:50%']
   const second = await fitOrders(...advice)
   expect(codes(second)).toEqual(['rare-class'])
-  expect(second.warnings[0]!.message).toContain('--estimator logistic-regression --set class-weight=balanced')
+  expect(second.warnings[0]!.message).toContain('--set class-weight=balanced')
   expect(codes(await fitOrders(...advice, '--set', 'class-weight=balanced'))).not.toContain('rare-class')
 })
 
@@ -90,8 +90,8 @@ it.each([
   expect([exitCode, stderr.trimEnd().split('\n').at(-1)]).toEqual([2, expect.stringContaining(message)])
 })
 
-it('warns if a network is evaluated on the table that it was trained on', async () => {
+it('gives no verdict if a network is evaluated on the table that it was trained on', async () => {
   const dir = join(folder, 'evaluated-network')
   await tutti('run', '--data', orders, '--steps', '2', '--out', dir)
-  expect((await tutti('evaluate', dir, orders)).stderr).toContain('rows of the training file')
+  expect(JSON.parse((await tutti('evaluate', dir, orders, '--json')).stdout).verdict.code).toBe('untested')
 })

@@ -77,7 +77,8 @@ it('a pipeline resumes from a checkpoint of solo, and the other way round', asyn
 })
 
 it('fsdp shards large frozen parameters, and learns the same as one worker', async () => {
-  const spec = { model: nn.freeze(nn.mlp([21, 1025, 1025, 3]), ['d1.*', 'd2.*']), until: { steps: 2 } }
+  const model = nn.freeze(nn.mlp([21, 1025, 1025, 3]), ['d1.*', 'd2.*'])
+  const spec = { model, optimizer: optim.sgd({ learningRate: 0.01 }), until: { steps: 2 } }
   const [alone, split] = [await run({ ...spec, system: 'solo', workers: 1 }), await run({ ...spec, system: 'fsdp', workers: 3 })]
   // In each step, a worker sends its third of the layer to the two others.
   expect(bytesOf(split)).toBeGreaterThan((2 / 3) * 4 * 1025 ** 2)

@@ -185,7 +185,7 @@ describe('autofit', () => {
       const best = await autofit(data.fromRecords(rows, { target: 'label' }), options)
       return best.warnings.find(({ code }) => code === 'rare-class')?.message
     }
-    expect(await adviceFor({})).toMatch(/use --set class-weight=balanced\.$/)
+    expect(await adviceFor({})).toMatch(/use --threshold f1, .* or --set class-weight=balanced\.$/)
     expect(await adviceFor({ classWeight: 'balanced' })).toBeUndefined()
   })
 
@@ -248,7 +248,7 @@ describe('autofit', () => {
       data.fromRecords(rows, { target: 'label' }),
       { estimators: ['hist-gradient-boosting'], trials: 1, workers: 1 },
     ]
-    expect((await autofit(table, options)).testScores!['accuracy']).toBeGreaterThan(0.7)
+    expect((await autofit(table, { ...options, split: 'random' })).testScores!['accuracy']).toBeGreaterThan(0.7)
     expect((await autofit(table, { ...options, split: 'by:branch' })).warnings.map(({ code }) => code)).toContain('no-signal')
   })
 

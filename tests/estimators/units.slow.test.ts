@@ -59,7 +59,8 @@ const subjects: Record<Task, Record<string, object[]>> = {
 }
 
 /** Models of other models, of streams or of counts, baselines, and those that predict no target. */
-const others = /CV$|^(Voting|Stacking|Dummy|SelfTraining|RFE|Pipeline|Hoeffding|HalfSpace|Multinomial|ClusteredTrees|Association|Isolation)/
+const others =
+  /CV$|^(FixedThreshold|Voting|Stacking|Dummy|SelfTraining|RFE|Pipeline|Hoeffding|HalfSpace|Multinomial|ClusteredTrees|Association|Isolation)/
 
 interface Units {
   readonly x?: (value: number, column: number) => number

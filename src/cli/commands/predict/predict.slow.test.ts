@@ -224,7 +224,7 @@ describe('tutti predict', () => {
       expect(predictions.map(({ kept }: { kept: object }) => kept)).toEqual([{ id: '16777217' }, { id: '' }])
       expect((await tutti('predict', table, path, '--keep', 'nota')).stderr).toMatch(/unknown column 'nota' .*did you mean 'note'\?/)
       expect((await tutti('predict', table, path, '--keep', 'xyz')).stderr).toMatch(
-        /^tutti: csv: unknown column 'xyz' — expected one of .* \(columns are counted from 0\)\n$/,
+        /^tutti: --keep: unknown column 'xyz' — expected one of .* \(columns are counted from 0\)\n$/,
       )
       // A model without column names uses all other columns.
       const plain = await csv('plain.csv', 'id,a,b,kind\nx,1,0,u\n')
