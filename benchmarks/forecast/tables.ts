@@ -37,13 +37,13 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
       if (!path) context.log(`forecast: without ${name}, because no folder of TUTTI_DATA has ${series.file}; it is ${series.origin}`)
       if (!path || kept.length > 0) continue
       const points = await readPoints(path, series)
-      const outcomes: Outcome[] = []
+      const byOrigin: Outcome[][] = []
       for (let round = 1; round <= (context.rounds ?? (context.quick ? 1 : 5)); round++) {
         context.log(`forecast: ${name}, origin ${round}`)
         const origin = points.at(-1)!.position - round * series.horizon
-        outcomes.push(...(await outcomesAfter(origin, points, series, peer, context.signal)))
+        byOrigin.push(await outcomesAfter(origin, points, series, peer, context.signal))
       }
-      yield* rowsOf(name, outcomes, peer !== undefined)
+      yield* rowsOf(name, byOrigin, peer !== undefined)
     }
   } finally {
     await peer?.close()
@@ -87,17 +87,27 @@ function filled(points: readonly Point[], season: number): number[] {
   return values
 }
 
-function rowsOf(name: string, outcomes: readonly Outcome[], hasEts: boolean): BenchRow[] {
+/** The errors after one origin are correlated, so only the origins count as independent samples. */
+function standardError(ofOrigins: readonly number[]): number {
+  const centre = mean(ofOrigins)
+  return Math.sqrt(mean(ofOrigins.map((value) => (value - centre) ** 2)) / (ofOrigins.length - 1))
+}
+
+function rowsOf(name: string, byOrigin: readonly Outcome[][], hasEts: boolean): BenchRow[] {
+  const outcomes = byOrigin.flat()
   const error = (of: (outcome: Outcome) => number): number => mean(outcomes.map((each) => Math.abs(of(each) - each.value)))
-  const coverage = (side: 'ours' | 'ets'): number =>
-    100 * mean(outcomes.map((each) => Number(each[side]!.lower <= each.value && each.value <= each[side]!.upper)))
+  const coverage = (side: 'ours' | 'ets', some = outcomes): number =>
+    100 * mean(some.map((each) => Number(each[side]!.lower <= each.value && each.value <= each[side]!.upper)))
   const [ours, naive] = [error((each) => each.ours.forecast), error((each) => each.naive)]
   const ets = hasEts ? error((each) => each.ets!.forecast) : null
   const row = { case: name, unit: 'MAE', ours, spread: 0 }
   const againstEts = { ...row, peerName: 'AutoETS', ...(!hasEts && { note: install }) }
+  const noise = byOrigin.length > 1 && {
+    note: `standard error ${Math.round(standardError(byOrigin.map((some) => coverage('ours', some))))}`,
+  }
   return [
     { ...row, peer: naive, peerName: 'seasonal naive', ratio: naive / ours, note: `${outcomes.length} values` },
     { ...againstEts, peer: ets, ratio: ets && ets / ours },
-    { ...againstEts, unit: '% covered', ours: coverage('ours'), peer: hasEts ? coverage('ets') : null, ratio: null },
+    { ...againstEts, unit: '% covered', ours: coverage('ours'), peer: hasEts ? coverage('ets') : null, ratio: null, ...noise },
   ]
 }

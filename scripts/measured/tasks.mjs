@@ -15,7 +15,9 @@ export function forecastM3() {
 export function forecast() {
   const lines = select(results.forecast, /seasonal naive$/).map((naive) => {
     const [ets, covered] = ['MAE', '% covered'].map((unit) => only(results.forecast, new RegExp(`^${naive.case}; ${unit}; AutoETS`)))
-    return [naive.case, number(naive.ours), ratio(naive), ratio(ets), `${percent(covered.ours / 100)} / ${percent(covered.peer / 100)}`]
+    const [noise] = fromNote(covered, /^standard error (\d+)/)
+    const shares = `${percent(covered.ours / 100)} ± ${noise} / ${percent(covered.peer / 100)}`
+    return [naive.case, number(naive.ours), ratio(naive), ratio(ets), shares]
   })
   const head = ['Series', 'MAE', 'Against seasonal naive', 'Against AutoETS', 'Inside the 80 % interval, tutti / AutoETS']
   return [captionOf(results.forecast), table(head, lines)]
