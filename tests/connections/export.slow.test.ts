@@ -7,6 +7,7 @@ import { loadModel, loadPretrained, TrainedModel } from '../../dist/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { picture, tinyModel } from '../pretrained/image-fixtures.ts'
 import { largestDifference } from '../pretrained/largest-difference.ts'
+import { changedFiles } from '../pretrained/tiny-encoders.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { installed } from './programs.ts'
 
@@ -121,6 +122,26 @@ describe.skipIf(!python)('Python computes the same', () => {
     for (const outputs of [theirs[name]!.outputs, ...theirs[name]!.others])
       expect(largestDifference(outputs, ours[name]!)).toBeLessThan(1e-4)
   })
+})
+
+it.skipIf(!python)('Python ends an answer with the token of the chat template, also with an adapter', async () => {
+  const { added_tokens: added, model } = JSON.parse(readFileSync(join(tinyModel('llama'), 'tokenizer.json'), 'utf8'))
+  const ofTemplate = Object.keys(model.vocab).find((name) => model.vocab[name] === 35)
+  const base = changedFiles(home, 'llama', {
+    'tokenizer.json': { added_tokens: [{ ...added[0], id: 35, content: ofTemplate }, ...added] },
+    'tokenizer_config.json': { chat_template: `{% for m in messages %}{{ m.content }}${ofTemplate}{% endfor %}` },
+  })
+  const file = join(home, 'chat.onnx')
+  ;(await loadPretrained(base, { maxTokens: 32 })).adapt({ rank: 2 }).save(file)
+  const script = ['import torch']
+  for (const flags of [[], ['--adapter']]) {
+    const { stdout } = await tutti('export', file, '-o', join(home, `chat${flags}`), '--base', base, '--json', ...flags)
+    // The bias makes the model write that token at once.
+    const generate = 'print(model.generate(input_ids=torch.tensor([[1]]), max_new_tokens=5, sequence_bias=[[[35], 99.0]]).tolist())'
+    script.push(...JSON.parse(stdout).python, generate)
+  }
+  const printed = execFileSync(python!, ['-c', script.join('\n')], { env: { ...process.env, HF_HUB_OFFLINE: '1' }, stdio: 'pipe' })
+  expect(String(printed)).toBe('[[1, 35]]\n[[1, 35]]\n')
 })
 
 it.each<[string, (model: TrainedModel) => TrainedModel, string, string[], RegExp]>([

@@ -8,7 +8,7 @@ import { deviceOf } from '../../device-choice.ts'
 import { outputNamed } from '../../graph/graph.ts'
 import { type Predictions, type PredictorOptions, predictorOptions } from '../../predictor.ts'
 import { requireOptions } from '../../../base/option-checks.ts'
-import { chatOf, endOfAnswer } from '../../pretrained/chat/chat-template.ts'
+import { chatOf, endTokens } from '../../pretrained/chat/chat-template.ts'
 import { sourceSteps } from '../../pretrained/chat/example-rows.ts'
 import { promptsOf } from '../../pretrained/text-rows.ts'
 import { tokenizerOf } from '../../pretrained/tokenizer.ts'
@@ -48,16 +48,21 @@ export async function generate(
   if (prompts.some(({ isCut }) => isCut)) say(`${model.name} reads only the first ${sourceSteps(model)} tokens of a long text (split it)`)
   const values = new Float32Array(prompts.length * tokens).fill(text.end!)
   const texts = prompts.map(() => '')
-  const states = prompts.map((prompt) => ({ ...prompt, stream: hashOf(prompt.tokens), made: [] as number[] }))
+  const states = prompts.map((prompt) => ({
+    ...prompt,
+    ends: endTokens(text, prompt.isChat),
+    stream: hashOf(prompt.tokens),
+    made: [] as number[],
+  }))
   const listeners = new Listeners()
   const tell = onText && listeners.watch(onText)
 
   function next(row: number, logits: Float32Array, ids?: Int32Array): number | undefined {
-    const { tokens: prompt, isChat, stream, made } = states[row]!
+    const { tokens: prompt, isChat, ends, stream, made } = states[row]!
     const drawn = sampleToken(logits, temperature, topK, u(seed, 0, stream, made.length))
     if (drawn < 0) throw notFinite(model.name)
     const token = ids?.[drawn] ?? drawn
-    const hasEnded = token === text.end || text.ends?.includes(token) || (isChat && token === endOfAnswer(text))
+    const hasEnded = ends.includes(token)
     if (!hasEnded) made.push(token)
     const isOver = hasEnded || made.length === tokens || prompt.length + made.length > capacity
     if (isOver || onText) {

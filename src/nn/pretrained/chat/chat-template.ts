@@ -57,3 +57,7 @@ export const endOfAnswer = remembered((text: TextJSON): number | undefined => {
   const tokenizer = tokenizerOf(text)
   return tokenizer.ids(after).find((token) => token === text.end || tokenizer.isSpecial(token))
 })
+
+/** The tokens at which a model stops writing. */
+export const endTokens = (text: TextJSON, isChat: boolean): number[] =>
+  [...new Set([text.end, ...(text.ends ?? []), isChat ? endOfAnswer(text) : undefined])].filter((token) => token !== undefined)

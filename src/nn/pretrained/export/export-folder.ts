@@ -6,10 +6,12 @@ import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile, temporaryName } from '../../../base/files/replace-file.ts'
 import { type NamedTensor, safetensorsParts } from '../../../base/files/safetensors.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
+import type { TextJSON } from '../../onnx/metadata.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 import { unitLengthLayer } from '../../pool-tokens.ts'
 import { stepsOf } from '../../shorten.ts'
 import type { StoredTensor } from '../../tensor-names.ts'
+import { endTokens } from '../chat/chat-template.ts'
 import { cannotExport, type PythonModel, pythonModel } from './python-model.ts'
 import { adapterTensors, modelTensors } from './python-tensors.ts'
 
@@ -103,8 +105,9 @@ function configOf(trained: TrainedModel, python: PythonModel): object {
 }
 
 /** JavaScript writes 1.0 as 1, but transformers rejects an integer for such a setting. */
-async function keepingFloats(config: object, { base }: PythonModel): Promise<Uint8Array> {
-  const original = readFileSync((await base.folder.file('config.json'))!, 'utf8')
+async function keepingFloats(config: object, { base }: PythonModel, name = 'config.json'): Promise<Uint8Array> {
+  const path = await base.folder.file(name)
+  const original = path === undefined ? '' : readFileSync(path, 'utf8')
   const floats = new Set(original.match(/"\w+"(?=\s*:\s*-?\d+\.0+\b)/g))
   const withPoint = (entry: string, key: string): string => (floats.has(key) ? `${entry}.0` : entry)
   return Buffer.from(jsonText(config).replaceAll(/("\w+"): -?\d+(?=,?$)/gm, withPoint))
@@ -126,6 +129,7 @@ async function inputFiles({ model, table }: TrainedModel, python: PythonModel): 
   }
   if (!table.text) return files
   if (table.text.chat) files['chat_template.jinja'] = Buffer.from(table.text.chat.template)
+  if (python.task === 'CausalLM') files['generation_config.json'] = await generationConfig(table.text, python)
   // Python would find the class in config.json, which the folder of an adapter may lack.
   const usual = { tokenizer_class: python.base.config.json['tokenizer_class'] ?? `${python.family}Tokenizer` }
   // A model with rotary positions reads texts of any length in tutti too, and its classes of tokenizers have other names.
@@ -135,6 +139,13 @@ async function inputFiles({ model, table }: TrainedModel, python: PythonModel): 
   // The model has learned its answers without the template of its base.
   const { 'chat_template.jinja': _, ...others } = files
   return { ...others, 'tokenizer_config.json': { ...settings, chat_template: undefined } }
+}
+
+/** transformers stops only at `eos_token_id`, but the template of a base model often ends an answer with another token. */
+async function generationConfig(text: TextJSON, python: PythonModel): Promise<object> {
+  const { bos_token_id, pad_token_id } = python.base.config.json
+  const own = (await jsonOf(python, 'generation_config.json')) ?? { bos_token_id, pad_token_id }
+  return await keepingFloats({ ...own, eos_token_id: endTokens(text, text.chat !== undefined) }, python, 'generation_config.json')
 }
 
 async function sentenceFiles({ model, table, classes }: TrainedModel, python: PythonModel): Promise<Files> {
@@ -201,14 +212,16 @@ function loadingLines({ task, head }: PythonModel, dir: string, files: Files, ba
       ...(head ? [`scores = model.encode(["a text"])${'classes.json' in files ? '  # before the softmax; see classes.json' : ''}`] : []),
     ]
   if (!base) return [`from transformers import ${auto}`, `model = ${auto}.from_pretrained(${folder})`]
+  const writes = task === 'CausalLM'
   return [
     'from peft import PeftModel',
-    `from transformers import AutoConfig, ${auto}`,
+    `from transformers import AutoConfig, ${auto}${writes ? ', GenerationConfig' : ''}`,
     `base = ${auto}.from_pretrained(`,
     `    ${JSON.stringify(base[0])},`,
     ...(base[1] === undefined ? [] : [`    revision=${JSON.stringify(base[1])},`]),
     `    config=AutoConfig.from_pretrained(${folder}),`,
     '    dtype="float32", ignore_mismatched_sizes=True)',
+    ...(writes ? [`base.generation_config = GenerationConfig.from_pretrained(${folder})`] : []),
     `model = PeftModel.from_pretrained(base, ${folder})`,
   ]
 }
