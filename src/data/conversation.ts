@@ -67,8 +67,12 @@ export function conversationIn(text: string, row: number): Conversation | undefi
   const value: unknown = startsAsMessages(text) ? objectIn(text) : undefined
   if (!isConversation(value)) return undefined
   const { messages, tools } = withoutNulls(isMessages(value) ? { messages: value } : value) as Conversation
-  return { messages: messages.map((message) => ({ ...message, content: contentOf(message.content, row) })), tools }
+  return { messages: messages.map((message) => ({ ...message, content: contentOf(message, row) })), tools }
 }
+
+/** Whether a model can learn from a message: the assistant says something, or calls a tool. */
+export const isAnswer = ({ role, content, tool_calls: calls, function_call: call }: Message): boolean =>
+  role === 'assistant' && (content.trim() !== '' || [calls ?? call ?? []].flat().length > 0)
 
 /** Parquet gives each message the fields of all others, with null. But templates test whether a message has a field. */
 function withoutNulls(value: unknown): unknown {
@@ -78,8 +82,18 @@ function withoutNulls(value: unknown): unknown {
   return Object.fromEntries(fields.map(([name, each]) => [name, withoutNulls(each)]))
 }
 
-/** A content may also be a list of parts, such as `[{ type: 'text', text: 'Hello' }]`. */
-function contentOf(content: unknown, row: number): string {
+/** These texts of a message do not take the place of its content. */
+const sideFields = /^(role|name|id|tool_call_id|reasoning(_content)?|thinking|refusal)$/
+
+/** A content may also be a list of parts, such as `[{ type: 'text', text: 'Hello' }]`. Only an answer or a result of a tool may lack one. */
+function contentOf(message: Fields, row: number): string {
+  const { role, content } = message
+  if (content === undefined) {
+    const key = Object.keys(message).find((name) => typeof message[name] === 'string' && !sideFields.test(name))
+    if (key === undefined && (role === 'assistant' || role === 'tool')) return ''
+    const [got, fix] = key === undefined ? ['none', 'add it, or remove the row'] : [excerpt(key), 'rename that key']
+    throw new DataError(faultText('text: a message has no content', 'the key content', `${got} in row ${row}`, fix), { row })
+  }
   if (!Array.isArray(content) || !content.every((part) => typeof part?.type === 'string')) return textOf(content)
   const other = content.find((part) => typeof part.text !== 'string')
   if (!other) return content.map((part) => part.text).join('')

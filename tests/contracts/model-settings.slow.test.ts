@@ -73,6 +73,10 @@ it.each([
   await expect(loadPretrained(model)).rejects.toThrow(`${file}: ${key} cannot be used`)
 })
 
+it('a sliding window is refused for Llama', async () => {
+  await expect(loadPretrained(changedFiles(folder, 'llama', { 'config.json': { sliding_window: 4 } }))).rejects.toThrow('sliding_window')
+})
+
 it('an adapter of peft is refused', async () => {
   await expect(loadPretrained(changedFiles(folder, 'bert', { 'adapter_config.json': { r: 2 } }))).rejects.toThrow('merge_and_unload')
 })

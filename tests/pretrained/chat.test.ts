@@ -68,6 +68,11 @@ describe('examples', () => {
     expect(counted(text, { prompt: JSON.stringify(messages) })).toBe('e|')
   })
 
+  it.each([null, undefined, ' '])('teach no silence for the content %j', async (content) => {
+    const text = await open('SmolLM2')
+    expect(counted(text, { prompt: JSON.stringify([...first, turn('assistant', content)]) })).toBe('b|')
+  })
+
   it('need no template, and keep the tokens of the prompt', async () => {
     const { chat: _, ...text } = await open('Llama 3')
     expect(counted(text, { prompt: 'two pl', answer: 'us' })).toBe('us|')
@@ -85,6 +90,9 @@ describe('examples', () => {
   it.each([
     [[turn('user', 'a'), turn('gpt', 'b')], /no answer.*user, gpt in row 0/],
     [[turn('user', 'a'), ...first], /roles must alternate' in row 0/],
+    [[turn('user', 'a'), turn('assistant', null)], /no answer/],
+    [[turn('user', 'a'), { role: 'assistant', text: 'b' }], /no content.*got 'text' in row 0/],
+    [[{ role: 'user' }, turn('assistant', 'b')], /no content.*got none in row 0/],
     [[turn('user', [{ type: 'image' }])], /only parts with text/],
   ])('name a row that cannot be used', async (messages, error) => {
     const text = await open('Mistral')

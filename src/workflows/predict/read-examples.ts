@@ -14,7 +14,7 @@ import { columnIndex } from '../../data/readers/table-columns.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
 import { firstNamed } from '../../data/text-column.ts'
-import { conversationIn, isChatCell, promptText, unreadableMessages } from '../../data/conversation.ts'
+import { conversationIn, isAnswer, isChatCell, promptText, unreadableMessages } from '../../data/conversation.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import type { TextJSON } from '../../nn/onnx/metadata.ts'
 import { chooseColumns } from '../../nn/pretrained/chat/choose-columns.ts'
@@ -101,10 +101,10 @@ function hasAnswer(record: Fields, { column, answerColumn }: ExampleColumns, row
   const prompt = promptText(record[column], column, record['tools'], row)
   if (answerColumn !== undefined) return cellText(record[answerColumn]).trim() !== ''
   if (prompt === '') return false
-  const roles = conversationIn(prompt, row)?.messages.map(({ role }) => role)
-  if (!roles) throw unreadableMessages(prompt, row)
-  if (roles.includes('assistant', 1)) return true
-  const unknown = roles.filter((role) => !['system', 'user', 'assistant'].includes(role))
+  const messages = conversationIn(prompt, row)?.messages
+  if (!messages) throw unreadableMessages(prompt, row)
+  if (messages.slice(1).some(isAnswer)) return true
+  const unknown = messages.map(({ role }) => role).filter((role) => !['system', 'user', 'assistant'].includes(role))
   if (unknown.length > 0) throw noAnswer(`the role ${unknown.at(-1)}`, row)
   return false
 }

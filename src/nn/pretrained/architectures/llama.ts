@@ -108,7 +108,12 @@ function readLayers(config: Settings, family: Family): Omit<LlamaBlock, 'heads' 
 
 /** For each layer, the number of keys that a query sees. Most files of Qwen name a window, but turn it off. */
 function readWindows(config: Settings, family: Family, layers: number, positions: number): number[] {
-  if (family === 'Llama') return upTo(layers).map(() => positions)
+  if (family === 'Llama') {
+    // transformers ignores this window in training, but applies it to the cache when it generates.
+    const hasNoEffect = (value: unknown): boolean => value === null || (typeof value === 'number' && value >= positions)
+    config.get('sliding_window', { expected: 'none', fits: hasNoEffect }, null, 'remove it from config.json')
+    return upTo(layers).map(() => positions)
+  }
   const slides = family === 'Mistral' || config.flag('use_sliding_window', false)
   config.skip(['sliding_window'])
   const window = slides && config.json['sliding_window'] !== null ? config.count('sliding_window', 4096) : positions

@@ -2,7 +2,7 @@
 import { DataError } from '../../../base/errors.ts'
 import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { warnOnce } from '../../../base/warn.ts'
-import { type Conversation, conversationIn, type Message, unreadableMessages } from '../../../data/conversation.ts'
+import { type Conversation, conversationIn, isAnswer, type Message, unreadableMessages } from '../../../data/conversation.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
 import { tokenizerOf } from '../tokenizer.ts'
 import { chatOf, endOfAnswer, marker, renderChat } from './chat-template.ts'
@@ -60,7 +60,7 @@ const fixedDate = { date_string: '26 Jul 2024' }
  */
 function conversationTokens(text: TextJSON, conversation: Conversation, from: number, row: number): MarkedTokens {
   const { messages } = conversation
-  const turns = messages.flatMap(({ role, weight }, at) => (role === 'assistant' && weight !== 0 && at >= Math.max(1, from) ? at : []))
+  const turns = messages.flatMap((message, at) => (isAnswer(message) && message['weight'] !== 0 && at >= Math.max(1, from) ? at : []))
   if (turns.length === 0) throw noAnswer(`the roles ${listed([...new Set(messages.map(({ role }) => role))])}`, row)
   const render = (some: readonly Message[], isPrompt = false): string =>
     renderChat(chatOf(text), { ...conversation, messages: some }, row, { ...fixedDate, add_generation_prompt: isPrompt })
