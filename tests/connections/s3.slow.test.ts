@@ -81,6 +81,19 @@ describe.skipIf(!weed)('S3', () => {
     await expect(data.readFile('s3://lake/odd/')).rejects.toThrow('the key odd/../my.csv leaves its folder')
   })
 
+  it('continues a listing without a token, and never reads only its start', async () => {
+    for (const at of [0, 1]) await s3.put(`paged/part-${at}.csv`, part(10 * at, 10 * at + 10))
+    const first = `<Contents><Key>paged/part-0.csv</Key><Size>${Buffer.byteLength(part(0, 10))}</Size></Contents>`
+    const listing = `<ListBucketResult><IsTruncated>true</IsTruncated>${first}</ListBucketResult>`
+    let advances = true
+    await throughProxy(async ({ url }) =>
+      /list-type.*paged/.test(url!) && !(advances && url!.includes('start-after')) ? listing : undefined,
+    )
+    expect((await data.readFile('s3://lake/paged/')).rows).toBe(20)
+    advances = false
+    await expect(data.readFile('s3://lake/paged/')).rejects.toThrow('lists only its first keys')
+  })
+
   it('warns of a failed upload, and trains on', async () => {
     let isDown = true
     await throughProxy(async ({ method, url }) => (isDown && method === 'PUT' && url!.includes('/checkpoint/step-') ? 403 : undefined))

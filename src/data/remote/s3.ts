@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import type { Readable } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { S3 } from '@aws-sdk/client-s3'
+import type { ListObjectsV2CommandOutput, S3 } from '@aws-sdk/client-s3'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
 import { loadS3 } from '../../base/memory/optional-packages.ts'
@@ -22,6 +22,8 @@ export interface StoredObject {
 
 /** The store refuses a write unless the object has this ETag, or unless there is none yet. */
 export type WriteCondition = { readonly IfMatch?: string; readonly IfNoneMatch?: '*' }
+
+type NextPage = { readonly ContinuationToken?: string; readonly StartAfter?: string }
 
 const parallelDownloads = 8
 /** S3 takes at most 10,000 parts, and each but the last must have 5 MiB. */
@@ -69,15 +71,23 @@ export class S3Place implements Disposable {
   /** The objects whose keys start with a text, without those that stand for folders. */
   async list(Prefix: string, { hasSubfolders = true } = {}): Promise<StoredObject[]> {
     const objects: StoredObject[] = []
-    let ContinuationToken: string | undefined
-    do {
-      const request = { Bucket: this.bucket, Prefix, ContinuationToken, Delimiter: hasSubfolders ? undefined : '/' }
+    for (let next: NextPage | undefined = {}; next;) {
+      const request = { Bucket: this.bucket, Prefix, ...next, Delimiter: hasSubfolders ? undefined : '/' }
       const page = await this.#try('ListBucket', () => this.#client.listObjectsV2(request, this.#sending))
       for (const { Key = '', ETag, Size = 0 } of page.Contents ?? []) objects.push({ key: Key, etag: ETag, sizeBytes: Size })
-      ContinuationToken = page.NextContinuationToken
-    } while (ContinuationToken)
+      next = this.#pageAfter(page, next)
+    }
     const folders = new Set(objects.flatMap(({ key }) => prefixesAbove(key)))
     return objects.filter(({ key }) => !key.endsWith('/') && !folders.has(`${key}/`))
+  }
+
+  /** Some stores send no token, although more keys follow. @throws {DataError} if the listing does not advance */
+  #pageAfter(page: ListObjectsV2CommandOutput, asked: NextPage): NextPage | undefined {
+    if (page.NextContinuationToken) return { ContinuationToken: page.NextContinuationToken }
+    if (!page.IsTruncated) return undefined
+    const StartAfter = page.Contents?.at(-1)?.Key ?? page.CommonPrefixes?.at(-1)?.Prefix
+    if (StartAfter !== undefined && StartAfter !== asked.StartAfter) return { StartAfter }
+    throw new DataError(shownText(`s3: ${this.address} cannot be read — the store lists only its first keys (download the folder first)`))
   }
 
   /** The path for a key or for its end, below a local folder. */
@@ -147,9 +157,17 @@ export class S3Place implements Disposable {
   /** Removes the parts of unfinished uploads, which no listing of objects shows. */
   async abortUploads(Prefix: string): Promise<void> {
     await this.#try('AbortMultipartUpload', async () => {
-      const { Uploads = [] } = await this.#client.listMultipartUploads({ Bucket: this.bucket, Prefix }, this.#sending)
-      for (const { Key = '', UploadId } of Uploads)
-        if (Key.startsWith(Prefix)) await this.#client.abortMultipartUpload({ ...this.#at(Key), UploadId }, this.#sending)
+      const aborted = new Set<string | undefined>()
+      // An aborted upload leaves the listing, so its first page then has the next ones.
+      for (let hasMore = true; hasMore;) {
+        const { Uploads = [], IsTruncated } = await this.#client.listMultipartUploads({ Bucket: this.bucket, Prefix }, this.#sending)
+        const own = Uploads.filter(({ Key = '', UploadId }) => Key.startsWith(Prefix) && !aborted.has(UploadId))
+        for (const { Key = '', UploadId } of own) {
+          await this.#client.abortMultipartUpload({ ...this.#at(Key), UploadId }, this.#sending)
+          aborted.add(UploadId)
+        }
+        hasMore = IsTruncated === true && own.length > 0
+      }
     })
   }
 
