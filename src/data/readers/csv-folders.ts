@@ -27,13 +27,14 @@ export function storedLayout(layout: CsvLayout): CsvLayout {
     : { ...layout, width: layout.width - count, names: layout.names!.slice(count), header: layout.header!.slice(count) }
 }
 
-const [lineFeed, carriageReturn, quote] = [10, 13, 34]
+const [lineFeed, carriageReturn] = [10, 13]
 
 /** Returns a function that adds the values of a file's folders to each record, in consecutive pieces of its text. */
-export function fieldAdder({ folderKeys = [], delimiter }: CsvLayout, file: string): (piece: Uint8Array) => Uint8Array {
+export function fieldAdder({ folderKeys = [], delimiter, quote: mark = '"' }: CsvLayout, file: string): (piece: Uint8Array) => Uint8Array {
   const values = folderValues(file)
-  const fields = Buffer.from(folderKeys.map((key) => `"${(values.get(key) ?? '').replaceAll('"', '""')}"${delimiter}`).join(''))
-  const separator = delimiter.charCodeAt(0)
+  const quoted = (text: string): string => mark + text.replaceAll(mark, mark + mark) + mark
+  const fields = Buffer.from(folderKeys.map((key) => quoted(values.get(key) ?? '') + delimiter).join(''))
+  const [separator, quote] = [delimiter.charCodeAt(0), mark.charCodeAt(0)]
   let place: 'record' | 'field' | 'text' | 'quotes' = 'record'
   return (piece) => {
     const parts: Uint8Array[] = []

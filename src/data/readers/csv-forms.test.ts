@@ -36,6 +36,21 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
       ["it's", 3, 'z'],
     ],
   ],
+  'tabs and no quoting': [
+    'text\ty\n"Go on\tx\n"Yes," he said\tz\nAnd stop."\tx\n',
+    [
+      ['"Go on', 'x'],
+      ['"Yes," he said', 'z'],
+      ['And stop."', 'x'],
+    ],
+  ],
+  'tabs and quoted texts': [
+    '"text"\t"y"\n"a ""b"" c"\t"x"\n""\t"z"\n',
+    [
+      ['a "b" c', 'x'],
+      [null, 'z'],
+    ],
+  ],
   'blanks in a single column': ['size\n3 kg\n5 kg\n200 g\n', [['3 kg'], ['5 kg'], ['200 g']], { target: 'none' }],
   'a unit behind all numbers': ['3 kg\n5 kg\n', [['3 kg'], ['5 kg']], { target: 'none', header: false }],
   'dates with blanks in a single column': ['day\n12 mars 2024\n3 avril 2024\n', [[19_794], [19_816]], { target: 'none' }],

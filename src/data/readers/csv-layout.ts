@@ -37,7 +37,7 @@ export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undef
   const assumed: Assumption[] = []
   const declared = /^"?sep=(.)"?[\r\n]/.exec(Buffer.from(bytes.subarray(0, 16)).toString('latin1'))?.[1]
   const given = options.delimiter === 'auto' ? undefined : options.delimiter
-  const quote = !isKnown && areSingleQuoted(head) ? "'" : '"'
+  const quote = isKnown ? '"' : quoteOf(head, given ?? declared)
   const delimiter = given ?? declared ?? findDelimiter(head, newline, quote, headerRow)
   const syntax = { newline, delimiter, quote, point: '.' }
   const first = head.records(syntax, comparedRecords + headerRow).filter(({ line }) => line >= headerRow)
@@ -207,6 +207,27 @@ function isInsideValues(records: readonly (readonly string[])[], delimiter: stri
   const numbers = cells.filter((cell) => isNumber(cell) || isDate(cell)).length / cells.length
   const hasUnit = rows.length > 1 && rows.every((row) => row.length === 2 && row[1] === rows[0][1] && !isNumber(row[1]))
   return isNamed ? numbers < 0.75 : hasUnit
+}
+
+/** The parser needs a quote, and no field starts with this control character. */
+const noQuote = '\x01'
+
+function quoteOf(head: TextHead, delimiter = '\t'): string {
+  if (areSingleQuoted(head)) return "'"
+  return delimiter === '\t' && areQuotesText(head) ? noQuote : '"'
+}
+
+/**
+ * Many programs write tabs and never quote, so a sentence may open a quote that it does not close. That is certain if every line is a
+ * whole row, and some field starts with a quote without being quoted.
+ */
+function areQuotesText({ bytes, isWhole }: TextHead): boolean {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (!buffer.includes('\t') || !buffer.includes('"')) return false
+  const lines = buffer.toString('latin1', 0, isWhole ? undefined : buffer.lastIndexOf('\n') + 1).match(/[^\n\r]+/g) ?? []
+  const rows = lines.map((line) => line.split('\t'))
+  const isStray = (field: string): boolean => field.startsWith('"') && !/^"[^"]*" *$/.test(`"${field.slice(1).replaceAll('""', '')}`)
+  return rows.every(({ length }) => length > 1 && length === rows[0].length) && rows.some((fields) => fields.some(isStray))
 }
 
 /**
