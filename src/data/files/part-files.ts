@@ -7,7 +7,7 @@ import { alternatives, nameTest, wildcard } from './path-pattern.ts'
 import { isTemporary } from '../../base/files/replace-file.ts'
 
 /** Matches the names of image files. */
-export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
+export const imageFile = /\.(png|jpe?g|jfif|mpo|webp|avif|gif|tiff?|bmp|p[bgp]m)$/i
 
 /** Files that Spark, Hive and others write beside the parts: `_SUCCESS`, `_temporary`, `.part-0.crc`. */
 const marker = /^\.|^_[^=]*$|\.crc$|_\$folder\$$|^deletion_vector_.*\.bin$/

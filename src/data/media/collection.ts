@@ -26,8 +26,8 @@ export interface Example extends MediaFile {
   readonly label?: string
   readonly mask?: MediaFile
   readonly boxes?: readonly Box[]
-  /** The size of the image in the units of `boxes` (default: its pixels). */
-  readonly frame?: { readonly width: number; readonly height: number }
+  /** The size of the image in the units of `boxes` (default: its pixels). With `isUpright`, the boxes never lie on their side. */
+  readonly frame?: { readonly width: number; readonly height: number; readonly isUpright?: boolean }
   /** The cell of the column by which the rows are held out. */
   readonly group?: string
   /** For a table: its other cells by their columns, in which the split looks for persons and times. */

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { write } from '../../../tests/media/made-up.ts'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { namesFiles, openCollection } from './find-collection.ts'
+import { trueBoxes } from './targets/boxes.ts'
 
 const root = tempFolder('collections')
 
@@ -66,6 +67,20 @@ describe('a table of paths', () => {
     expect((await open(folderWith('1.wav', { 'a.csv': 'path,y\n1.wav,NA\n1.wav,7.0\n' }), 'a.csv')).rows).toEqual(['1.wav 7'])
   })
 
+  it.each([
+    ['word,offset,duration\n1.wav,a,2,0.5', [{ start: 2, end: 2.5 }]],
+    ['word,start,end\n1.wav,a,0,2\n1.wav,b,2,', [{ start: 0, end: 2 }, { start: 2 }]],
+    ['start,end,word\n1.wav,0,2,a\n2.wav,2,3,b', [undefined, undefined]],
+  ])('may name parts of recordings: %j', async (text, spans) => {
+    const { examples, targetColumn } = await open(folderWith('1.wav 2.wav', { 'a.csv': `path,${text}\n` }), 'a.csv')
+    expect([examples.map(({ span }) => span), targetColumn]).toEqual([spans, 'word'])
+  })
+
+  it('names no parts of clips', async () => {
+    const folder = folderWith('1.mp4', { 'a.csv': 'path,start,word\n1.mp4,0,a\n1.mp4,2,b\n' })
+    await expect(open(folder, 'a.csv')).rejects.toThrow('names parts of clips')
+  })
+
   it('stays an ordinary table if the files are absent or ignored', async () => {
     const folder = folderWith('1.jpg', { 'a.csv': 'photo,rooms,price\n1.jpg,2,3\n', 'b.csv': 'photo,rooms,price\n2.jpg,2,3\n' })
     expect([await namesFiles(join(folder, 'a.csv'), { ignore: ['photo'] }), await namesFiles(join(folder, 'b.csv'), {})]).toEqual([
@@ -109,6 +124,19 @@ describe('folders', () => {
     expect([rows, test?.length]).toEqual([['images/1.jpg masks/1.png'], 1])
   })
 
+  it("of masks follow Pascal VOC's lists, and name the others", async () => {
+    const lists = {
+      'ImageSets/Segmentation/trainval.txt': '1',
+      'ImageSets/Segmentation/test.txt': '2',
+      'ImageSets/Segmentation/aug.txt': '1',
+    }
+    const { rows, test, notes } = await open(
+      folderWith('JPEGImages/1.jpg JPEGImages/2.jpg SegmentationClass/1.png SegmentationClass/2.png', lists),
+    )
+    expect([rows, test?.length]).toEqual([['JPEGImages/1.jpg SegmentationClass/1.png'], 1])
+    expect(notes).toContain('not used: ImageSets/Segmentation/aug.txt')
+  })
+
   it('may have a class named train', async () => {
     expect((await open(folderWith('dog/1.wav train/2.wav'))).rows).toEqual(['dog/1.wav dog', 'train/2.wav train'])
     expect((await open(folderWith('train/dog/1.wav train/train/2.wav test/train/3.wav'))).rows).toEqual([
@@ -145,10 +173,54 @@ describe('boxes', () => {
   })
 
   it('may be followed by key points', async () => {
-    expect((await open(yolo('1 0.5 0.5 0.5 0.5 0.4 0.4 2 0 0 0'))).examples[0].boxes).toEqual([cat])
+    const line = '1 0.5 0.5 0.5 0.5 0.4 0.4 2 0 0 0'
+    expect((await open(folderWith('1.jpg', { '1.txt': line, 'classes.txt': 'dog\ncat' }))).examples[0].boxes).toEqual([cat])
     const flat = yolo('1 0.5 0.5 0.5 0.5 0.1 0.1')
     write(join(flat, 'data.yaml'), 'train: train/images\nkpt_shape: [1, 2]\nnames: [dog, cat]\n')
     expect((await open(flat)).examples[0].boxes).toEqual([cat])
+  })
+
+  it.each([
+    ['0 .6 .6 .9 .6 .9 .9 .6 .9 .87', [0.6, 0.6, 0.3, 0.3]],
+    ['0 .7 .8 .8 .6 .9 .6 1 .7 1 1', [0.7, 0.6, 0.3, 0.4]],
+  ])('surround the polygon %s', async (line, place) => {
+    const [{ x, y, width, height }] = (await open(folderWith('1.jpg', { '1.txt': line }))).examples[0].boxes!
+    expect([x, y, width, height]).toEqual(place.map((number) => expect.closeTo(number)))
+  })
+
+  it('account for each file of labels', async () => {
+    const labels = Object.fromEntries([1, 2, 3].map((name) => [`labels/${name}.txt`, '0 0.5 0.5 0.5 0.5']))
+    const { examples, notes } = await open(folderWith('images/1.jpg images/2.avif', labels))
+    expect([examples.length, notes]).toEqual([2, expect.stringMatching(/without an image are left out, here 1, .*3.txt/)])
+    await expect(open(folderWith('images/1.jpg images/3.heic', labels))).rejects.toThrow('3.heic: the image cannot be read')
+  })
+
+  describe('of COCO', () => {
+    async function read(annotations: object[], more = {}) {
+      const content = {
+        images: [{ id: 1, file_name: '1.jpg', width: 96, height: 64 }],
+        annotations: annotations.map((each) => ({ image_id: 1, category_id: 1, bbox: [9, 9, 16, 16], ...each })),
+        categories: [
+          { id: 1, name: 'cat' },
+          { id: 2, name: null },
+        ],
+        ...more,
+      }
+      return (await open(folderWith('1.jpg', { 'a.json': JSON.stringify(content) }), 'a.json')).examples[0]
+    }
+
+    it('are crowds only beside objects of their class, and never as masks of CVAT', async () => {
+      const { boxes } = await read([{}, { iscrowd: 1 }, { iscrowd: 1, attributes: { occluded: false } }, { iscrowd: 1, category_id: 2 }])
+      expect(boxes!.map((box) => (box.isCrowd ? 'crowd' : box.class))).toEqual(['cat', 'crowd', 'cat', '2'])
+    })
+
+    it.each([
+      [[9, 9, 16, 16], {}, { x: 39, y: 9 }],
+      [[9, 9, 16, 16], { info: { contributor: 'Label Studio' } }, { x: 9, y: 9 }],
+      [[9, 70, 16, 16], {}, { x: 9, y: 70 }],
+    ])('are turned only if they belong to the stored pixels: %j %j', async (bbox, more, corner) => {
+      expect(trueBoxes(await read([{ bbox }], more), { width: 64, height: 96, orientation: 6 })).toMatchObject([corner])
+    })
   })
 
   it.each(['1 50 50 20 20', '2 0.5 0.5 0.1 0.1', '1 0.5'])('name the line %s', async (line) => {

@@ -14,6 +14,8 @@ export interface MediaFile {
   readonly content?: Uint8Array
   /** The row that names the file, such as `train.csv line 5`. */
   readonly place?: string
+  /** For a part of a recording: its times in seconds. Without `end`, it lasts to the end. */
+  readonly span?: { readonly start: number; readonly end?: number }
   /** Lets a worker on another host get the file from the driver. */
   readonly ref?: FileRef
 }

@@ -10,7 +10,7 @@ import { correctTiffColours } from './tiff-colours.ts'
 import type { Extent } from '../media/inputs/input-kind.ts'
 
 /** The formats that can be read, for errors. */
-export const imageFormats = 'PNG, JPEG, WebP, TIFF or GIF'
+export const imageFormats = 'PNG, JPEG, WebP, AVIF, TIFF or GIF'
 
 /** The bytes of an image with red, green and blue. */
 export interface ColourImage {

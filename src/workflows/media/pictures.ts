@@ -52,7 +52,8 @@ export async function markedPhoto(
 function frameOf(box: Box | FoundBox, scale: number, letters: number, labels: Labels): Markup {
   const colour = colourOf(labels.classes.indexOf(box.class), labels)
   const [x, y, width, height] = [box.x, box.y, box.width, box.height].map((length) => scale * length)
-  const title = shownText(box.class) + ('score' in box ? ` ${box.score.toFixed(2)}` : '')
+  // XML forbids these two characters, even as entities.
+  const title = shownText(box.class).replaceAll(/[\ufffe\uffff]/g, '') + ('score' in box ? ` ${box.score.toFixed(2)}` : '')
   return html`<rect x="${x}" y="${y}" width="${width}" height="${height}" fill="none" stroke="${colour}" stroke-width="${letters / 6}"/>
 <text x="${x + 2}" y="${Math.max(letters, y - 3)}" font-size="${letters}" fill="#fff" stroke="${colour}" stroke-width="${letters / 3}" stroke-linejoin="round" paint-order="stroke">${title}</text>`
 }

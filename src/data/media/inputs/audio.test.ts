@@ -8,8 +8,8 @@ import { resample } from './resample.ts'
 import { readWav } from './wav.ts'
 import { powerSpectrum } from './power-spectrum.ts'
 
-const partsOf = async (file: Uint8Array, fitting: Fitting = 'loudest') =>
-  (await audio.decoder({ kind: 'audio', rate: 8000, bands: 40, length: 32 }, fitting)(file, 'x.wav')).parts
+const partsOf = async (file: Uint8Array, fitting: Fitting = 'loudest', more = {}) =>
+  (await audio.decoder({ kind: 'audio', rate: 8000, bands: 40, length: 32 }, fitting)({ content: file, path: 'x.wav', ...more })).parts
 const loudestBand = (row: ArrayLike<number>, frame: number): number => {
   const levels = Array.from({ length: 40 }, (_, band) => row[32 * band + frame])
   return levels.indexOf(Math.max(...levels))
@@ -38,6 +38,17 @@ describe('recordings', () => {
     expect(loudestBand((await partsOf(wav(tones('aaaaaaac')), 'whole'))[0], 30)).toBe(23)
     expect(await partsOf(wav(tones('aa cc aa')), 'cut')).toHaveLength(3)
     await expect(partsOf(wav(tones('a'.repeat(9))), 'whole')).rejects.toThrow('expected at most 0.6 s, got 0.7 s')
+  })
+
+  it('may be far longer than the model hears', async () => {
+    const long = wav([...Array(160_000).fill(0), ...tones('cccc', 16_000), ...Array(160_000).fill(0)], { rate: 16_000 })
+    expect(loudestBand((await partsOf(long))[0], 4)).toBe(23)
+  })
+
+  it('may be a span of their file', async () => {
+    const spanOf = (start: number, end?: number) => partsOf(wav(tones('aacc')), 'loudest', { span: { start, end } })
+    expect([await spanOf(0, 0.16), await spanOf(0.16)].map(([row]) => loudestBand(row, 4))).toEqual([8, 23])
+    await expect(spanOf(1)).rejects.toThrow('expected a start before 0.32 s, got 1 s')
   })
 
   it('lose the faint noise around a word if they are cut, and stay whole there', async () => {

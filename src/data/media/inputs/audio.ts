@@ -1,6 +1,6 @@
 import { faultAt } from '../../files/file-fault.ts'
 import { allExamples, evenSample, type Example } from '../collection.ts'
-import { contentOf, withRow } from '../media-file.ts'
+import { contentOf, type MediaFile, withRow } from '../media-file.ts'
 import { ffmpeg } from './ffmpeg.ts'
 import type { AudioInput, InputKind } from './input-kind.ts'
 import { framesPerSecond, logMel } from './log-mel.ts'
@@ -15,14 +15,17 @@ const melBands = 40
 const mostSeconds = { text: 30, other: 10 }
 /** A recording that stays whole may be sped up by this factor. */
 const mostSpeed = 2
+/** A recording counts as long if it is this many times longer than the input of the model. */
+const longRecording = 20
 
 export const audio: InputKind<AudioInput> = {
   async choose(collection) {
     const examples = allExamples(collection)
     const isWhole = collection.target === 'text'
     const [rates, lengths]: number[][] = [[], []]
+    const soundOf = soundReader()
     for (const file of [...evenSample(examples, 32), ...(isWhole ? likelyLongest(examples) : [])]) {
-      const { samples, rate } = await withRow(file, async () => soundOf(await contentOf(file), file.path))
+      const { samples, rate } = await withRow(file, () => soundOf(file))
       rates.push(rate)
       lengths.push(samples.length / rate)
     }
@@ -51,16 +54,38 @@ export const audio: InputKind<AudioInput> = {
       const [expected, got] = [most, samples.length].map((count) => `${(count / rate).toFixed(1)} s`)
       throw faultAt({ area: 'audio', path }, 'the recording is too long', `at most ${expected}`, got, 'cut it and its text into sentences')
     }
-    return async (content, path) => {
-      const samples = resample(await soundOf(content, path), rate)
-      return { parts: fitted(samples, path).map((part) => rowOf(part)), isSilent: () => isSilent(samples, rate) }
+    const soundOf = soundReader()
+    return async (file) => {
+      const sound = await soundOf(file)
+      // The part is chosen first, so that only the samples which the model hears are resampled.
+      const heard = Math.ceil((room * sound.rate) / rate)
+      const isCut = fitting === 'loudest' && sound.samples.length > longRecording * heard
+      const samples = resample(isCut ? { ...sound, samples: loudestPart(sound.samples, heard) } : sound, rate)
+      return { parts: fitted(samples, file.path).map((part) => rowOf(part)), isSilent: () => isSilent(samples, rate) }
     }
   },
 }
 
-async function soundOf(content: Uint8Array, path: string): Promise<Sound> {
+/** Returns the function that gives the sound of a file, or of its span. Consecutive spans of one recording share its samples. */
+function soundReader(): (file: MediaFile) => Promise<Sound> {
+  let last: { readonly path: string; readonly sound: Promise<Sound> } | undefined
+  return async (file) => {
+    const { path, span } = file
+    if (!span) return await wholeSound(file)
+    if (last?.path !== path) last = { path, sound: wholeSound(file) }
+    const { samples, rate } = await last.sound
+    const part = samples.subarray(Math.round(span.start * rate), span.end === undefined ? undefined : Math.round(span.end * rate))
+    if (part.length > 0) return { samples: part, rate }
+    const [expected, got] = [`a start before ${(samples.length / rate).toFixed(2)} s`, `${span.start} s`]
+    const fix = 'give the times in seconds, or ignore their columns if the files are cut already'
+    throw faultAt({ area: 'audio', path }, 'the part lies outside the recording', expected, got, fix)
+  }
+}
+
+async function wholeSound(file: MediaFile): Promise<Sound> {
+  const [content, path] = [await contentOf(file), file.path]
   const place = { area: 'audio', path } as const
-  const asWav = () => ffmpeg(content, place, ['-map', '0:a:0', '-ac', '1', '-c:a', 'pcm_f32le', '-f', 'wav'])
+  const asWav = () => ffmpeg(content, place, ['-map', '0:a:0', '-c:a', 'pcm_f32le', '-f', 'wav'])
   const sound = content.length === 0 ? undefined : (readWav(content, path) ?? readWav(await asWav(), path))
   if (sound?.samples.length) return sound
   throw faultAt(place, 'the recording is empty', 'samples', 'none', 'fetch it again, or remove it')
@@ -69,7 +94,10 @@ async function soundOf(content: Uint8Array, path: string): Promise<Sound> {
 /** The largest files, and those with the longest texts. */
 function likelyLongest(examples: readonly Example[]): Example[] {
   const largest = (sizeOf: (example: Example) => number) => examples.toSorted((a, b) => sizeOf(b) - sizeOf(a)).slice(0, 4)
-  return [...largest(({ ref }) => ref?.sizeBytes ?? 0), ...largest(({ label = '' }) => label.length)]
+  return [
+    ...largest(({ ref, span }) => (span?.end === undefined ? (ref?.sizeBytes ?? 0) : span.end - span.start)),
+    ...largest(({ label = '' }) => label.length),
+  ]
 }
 
 function padded(samples: Float32Array, length: number): Float32Array {

@@ -30,7 +30,11 @@ export async function ffmpeg(content: Uint8Array, place: Place, outputFlags: rea
   try {
     await writeFile(join(folder, 'input'), content).catch(unwritten)
     const flags = [...inputFlags, '-i', 'file:input', ...outputFlags, 'pipe:1']
-    const running = promisify(execFile)('ffmpeg', flags, { cwd: folder, encoding: 'buffer', ...limits })
+    const decode = () => promisify(execFile)('ffmpeg', flags, { cwd: folder, encoding: 'buffer', ...limits })
+    // The system kills a process if memory is short, and that may pass.
+    const running = decode().catch((error: Failure) =>
+      error.signal === 'SIGKILL' && !isOverLimit(error) ? decode() : Promise.reject(error),
+    )
     return (await running.catch((error: Failure) => Promise.reject(faultOf(error, place)))).stdout
   } finally {
     await rm(folder, { recursive: true, force: true })
@@ -40,20 +44,33 @@ export async function ffmpeg(content: Uint8Array, place: Place, outputFlags: rea
 interface Failure {
   readonly code?: string | number
   readonly killed?: boolean
+  readonly signal?: string | null
   readonly stderr?: Buffer
 }
 
-function faultOf({ code, killed, stderr }: Failure, place: Place): Error {
+const isOverLimit = ({ code, killed }: Failure): boolean => killed === true || code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER'
+
+/** Only a verdict of ffmpeg about the content is a fault of the file. */
+function faultOf(failure: Failure, place: Place): Error {
+  const { code, signal, stderr } = failure
   const { area, path } = place
   if (code === 'ENOENT') {
     const what = `${area}: ${path} ${area === 'audio' ? 'is no plain WAV file, so it ' : ''}needs ffmpeg`
     return new BackendError(faultText(what, 'that program on every host', 'none on the PATH', 'run: sudo apt-get install ffmpeg'))
   }
-  if (killed || code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') {
+  if (isOverLimit(failure)) {
     const expected = `at most ${formatBytes(limits.maxBuffer)} within ${limits.timeout / 1000} s of decoding`
     return faultAt(place, 'the file is too long', expected, 'more', 'cut it into parts')
   }
   const [line] = String(stderr ?? '').split('\n')
+  // ffmpeg catches SIGINT and SIGTERM, and then ends with 255.
+  const wasStopped = code === 255 && (line === '' || String(stderr).includes('Immediate exit requested'))
+  if (signal || wasStopped || typeof code === 'string') {
+    const cause = signal ?? (wasStopped ? 'a signal' : String(code))
+    return new BackendError(
+      faultText(`${area}: ffmpeg was stopped at ${path}`, 'its result', cause, 'check the free memory, and try again'),
+    )
+  }
   const got = line.includes('matches no streams') ? `no ${area} in it` : line.replace(/^(\[.*?\]|file:input:) /, '')
   return faultAt(place, 'the file cannot be decoded', `complete ${area}`, got || 'a failure of ffmpeg', 'fetch it again, or remove it')
 }

@@ -18,7 +18,7 @@ function deepImage(level: number, channels: 1 | 3): Promise<Buffer> {
 async function brightestOf(training: Uint8Array, content = training): Promise<number> {
   const collection = { name: 'x', input: 'image', target: 'boxes', examples: [{ path: 'x', content: training }] } as const
   const input = await image.calibrate!(await image.choose(collection, undefined), collection)
-  const { parts } = await image.decoder(input, 'loudest')(content, 'y')
+  const { parts } = await image.decoder(input, 'loudest')({ content, path: 'y' })
   return Math.max(...parts[0])
 }
 

@@ -62,7 +62,8 @@ export const image: InputKind<ImageInput> = {
     return { kind: 'image', channels, size: [size[0], size[1]] }
   },
   typeOf: ({ channels, size }) => ({ dtype: 'uint8', shape: [channels, ...size] }),
-  decoder: (input) => async (content, path) => {
+  decoder: (input) => async (file) => {
+    const [content, path] = [await contentOf(file), file.path]
     const { channels, size, resize, usedBits } = input
     const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, size, usedBits))
     // Finding the highest level decodes the file again, so only images with a white pixel are checked.

@@ -1,5 +1,5 @@
 import type { InputName } from '../collection.ts'
-import { contentOf, type MediaFile } from '../media-file.ts'
+import type { MediaFile } from '../media-file.ts'
 import { audio } from './audio.ts'
 import { image } from './image.ts'
 import type { Decoded, Fitting, InputKind, MediaInput } from './input-kind.ts'
@@ -9,6 +9,5 @@ export const inputKinds: Readonly<Record<InputName, InputKind<MediaInput>>> = { 
 
 /** Returns the function that reads and decodes one file. */
 export function fileDecoder(input: MediaInput, fitting: Fitting): (file: MediaFile) => Promise<Decoded> {
-  const decode = inputKinds[input.kind].decoder(input, fitting)
-  return async (file) => decode(await contentOf(file), file.path)
+  return inputKinds[input.kind].decoder(input, fitting)
 }

@@ -1,6 +1,7 @@
 /** An input kind turns a file into an array of a fixed shape. A saved model has its {@link MediaInput}. */
 import type { ImageResize } from '../../image-resize.ts'
 import type { Collection } from '../collection.ts'
+import type { MediaFile } from '../media-file.ts'
 
 export interface AudioInput {
   readonly kind: 'audio'
@@ -57,6 +58,6 @@ export interface InputKind<Input extends MediaInput> {
   /** Adapts the input to the range of the values in some of the files, for a network that has not learned from files yet. */
   calibrate?(input: Input, collection: Collection): Promise<Input>
   typeOf(input: Input): { readonly dtype: 'uint8' | 'float32'; readonly shape: readonly number[] }
-  /** The result throws a `DataError` with `path` if the content is damaged. */
-  decoder(input: Input, fitting: Fitting): (content: Uint8Array, path: string) => Promise<Decoded>
+  /** The result throws a `DataError` if the file is damaged. */
+  decoder(input: Input, fitting: Fitting): (file: MediaFile) => Promise<Decoded>
 }

@@ -1,4 +1,5 @@
 import { faultAt } from '../../files/file-fault.ts'
+import { contentOf } from '../media-file.ts'
 import { ffmpeg } from './ffmpeg.ts'
 import type { InputKind, VideoInput } from './input-kind.ts'
 
@@ -12,9 +13,9 @@ export const video: InputKind<VideoInput> = {
   decoder({ frames, size: [height, width] }) {
     const pixels = height * width
     const flags = ['-map', '0:v:0', '-vf', `scale=${width}:${height}:flags=area`, '-pix_fmt', 'rgb24', '-f', 'rawvideo']
-    return async (content, path) => {
-      const place = { area: 'video', path } as const
-      const all = await ffmpeg(content, place, flags)
+    return async (file) => {
+      const place = { area: 'video', path: file.path } as const
+      const all = await ffmpeg(await contentOf(file), place, flags)
       const count = Math.floor(all.length / (3 * pixels))
       if (count === 0) throw faultAt(place, 'the clip is empty', 'frames', 'none', 'fetch it again, or remove it')
       const planes = new Uint8Array(3 * frames * pixels)

@@ -40,7 +40,7 @@ export async function readCoco(path: string, note: SourceOptions['note']): Promi
     if (Array.isArray(list) && list.every(kinds.object.fits)) return list as Fields[]
     throw fault(`${key} cannot be read`, 'a list of objects', list)
   })
-  const names = new Map(categories.map(({ id, name = id }) => [String(id), String(name)]))
+  const names = new Map(categories.map(({ id, name }) => [String(id), String(name ?? id)]))
   const boxesOf = new Map<string, Box[]>()
   for (const [at, { id, file_name: file }] of images.entries()) {
     if (typeof file !== 'string') throw fault(`image ${at + 1} has no file`, 'a text in file_name', file)
@@ -48,13 +48,14 @@ export async function readCoco(path: string, note: SourceOptions['note']): Promi
     boxesOf.set(String(id), [])
   }
   if (images.length === 0) throw fault('there are no images', 'a list under images', content['images'])
+  const isCrowd = crowdRule(annotations, (text) => note(`${name}: ${text}`))
   for (const [at, annotation] of annotations.entries()) {
-    const { image_id: image, category_id: category, iscrowd, bbox } = annotation
+    const { image_id: image, category_id: category, bbox } = annotation
     const place = placeOf(annotation)
     if (!place) throw fault(`annotation ${at + 1} has no box`, 'x, y, width and height in bbox', bbox)
     if (names.size > 0 && !names.has(String(category))) throw fault(`annotation ${at + 1} has no class`, 'an id of categories', category)
     const box = { class: names.get(String(category)) ?? String(category), ...place }
-    boxesOf.get(String(image))?.push(Number(iscrowd) === 1 ? { ...box, isCrowd: true } : box)
+    boxesOf.get(String(image))?.push(isCrowd(annotation) ? { ...box, isCrowd: true } : box)
   }
   const strays = annotations.filter(({ image_id: image }) => !boxesOf.has(String(image))).length
   if (strays > 0) note(`${name}: boxes of images that it does not list are left out, here ${strays}`)
@@ -65,8 +66,36 @@ export async function readCoco(path: string, note: SourceOptions['note']): Promi
     const hasFrame = frame.width > 0 && frame.height > 0
     return { path: localPath(files[at]), place: `${name} image ${at + 1}`, boxes: boxesOf.get(String(id))!, ...(hasFrame && { frame }) }
   })
-  return { name, input: 'image', target: 'boxes', classes: [...names.values()], examples }
+  const isTurned = examples.some(fitsOnlyTurned)
+  if (isTurned)
+    note(`${name}: some boxes fit their photo only if its width and height are swapped, so all boxes belong to the upright photos`)
+  // Label Studio writes the size of the stored pixels, but the boxes of the photo that its users have seen.
+  const areUpright = isTurned || Object(content['info']).contributor === 'Label Studio'
+  return { name, input: 'image', target: 'boxes', classes: [...names.values()], examples: areUpright ? examples.map(asUpright) : examples }
 }
+
+/** Tells real crowds from single objects with that mark. CVAT marks every mask of its brush, and gives its objects `attributes`. */
+function crowdRule(annotations: readonly Fields[], note: SourceOptions['note']): (annotation: Fields) => boolean {
+  const isMarked = ({ iscrowd }: Fields): boolean => Number(iscrowd) === 1
+  const withObjects = new Set(annotations.flatMap((each) => (isMarked(each) ? [] : String(each['category_id']))))
+  const isCrowd = (each: Fields): boolean =>
+    isMarked(each) && withObjects.has(String(each['category_id'])) && !('occluded' in Object(each['attributes']))
+  const objects = annotations.filter((each) => isMarked(each) && !isCrowd(each)).length
+  if (objects > 0) note(`crowds count as single objects if they are masks of CVAT, or if their class has only crowds, here ${objects}`)
+  return isCrowd
+}
+
+/** A box that is drawn carelessly may leave its photo by this factor. */
+const slack = 1.1
+
+function fitsOnlyTurned({ frame, boxes }: Example): boolean {
+  if (!frame) return false
+  const fit = (across: number, down: number): boolean =>
+    boxes!.every(({ x, y, width, height }) => x + width <= slack * across && y + height <= slack * down)
+  return !fit(frame.width, frame.height) && fit(frame.height, frame.width)
+}
+
+const asUpright = (example: Example): Example => (example.frame ? { ...example, frame: { ...example.frame, isUpright: true } } : example)
 
 async function parsed(path: string): Promise<Fields> {
   const bytes = await readAll(path, { mostBytes: mostTextBytes, copies: 8, mend: 'leave out the segmentations' })

@@ -4,6 +4,7 @@ import { ConfigError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { imageFile } from '../../files/part-files.ts'
 import { fileNouns, type InputName, inputNameOf } from '../collection.ts'
+import { listedSets } from './image-sets.ts'
 import { inSets, partsOfPath, type ReadSource, type SetName, setOfFile, setOfFolder, type SourceOptions, withoutEnding } from './source.ts'
 
 const imageFolder = /^(?:(\w+)[_-])?(?:(?:jpeg)?images?|imgs?|img_dir|photos)$/i
@@ -44,8 +45,10 @@ export function findMaskFolders(folder: string, files: readonly string[], { note
     const [paired, single] = [true, false].map((hasMask) => images.filter(([key]) => masks.has(key) === hasMask))
     note(`each image has its mask, as ${paired[0][1]} has ${masks.get(paired[0][0])}`)
     if (single.length > 0) note(`images without a mask, such as ${single[0][1]}, are left out, here ${single.length}`)
+    const setOf = listedSets(folder, files, 'Segmentation', note)
     const rows = paired.map(
-      ([key, file]) => [setOfFile(key), { path: join(folder, file), mask: { path: join(folder, masks.get(key)!) } }] as const,
+      ([key, file]) =>
+        [setOf(file) ?? setOfFile(key), { path: join(folder, file), mask: { path: join(folder, masks.get(key)!) } }] as const,
     )
     return { name: basename(folder), input: 'image', target: 'mask', ...inSets(rows, note) }
   }

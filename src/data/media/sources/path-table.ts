@@ -9,6 +9,7 @@ import { missingWords } from '../../readers/table-columns.ts'
 import { type Collection, evenSample, type Example, fileNouns, type InputName, inputNameOf, type TargetName } from '../collection.ts'
 import { boxesOfTable } from './box-table.ts'
 import { isFile, pathRule, type ReadSource, type SourceOptions } from './source.ts'
+import { filesWithSpans } from './spans.ts'
 import { address, columnNamed, fileIn, filledCells, numberIn, readTable, type Table } from './text-table.ts'
 
 /** The kind of the files that most cells of a column name. */
@@ -65,7 +66,7 @@ export async function findPathTable(path: string, options: SourceOptions, isRequ
 export async function filesOfTable(path: string, options: SourceOptions & Required<Pick<SourceOptions, 'known'>>) {
   const table = await readTable(path, options)
   const [column] = inputColumns(table, options)
-  if (column !== undefined) return upTo(table.places.length).map(fileIn(table, column))
+  if (column !== undefined) return upTo(table.places.length).map(filesWithSpans(table, column, options.known.input, options).fileAt)
   const what = `predict: ${basename(path)} names no ${fileNouns[options.known.input]}s`
   throw new ConfigError(faultText(what, 'a column of paths', listed([...table.columns.keys()]), 'write each path with its ending'))
 }
@@ -73,12 +74,13 @@ export async function filesOfTable(path: string, options: SourceOptions & Requir
 function collectionOf(table: Table, column: string, options: SourceOptions): Collection {
   const { group, note } = options
   const name = basename(table.path)
-  const targetColumn = targetColumnOf(table, column, options)
+  const input = inputOf(kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!, options)
+  const { fileAt, times } = filesWithSpans(table, column, input, options)
+  const targetColumn = targetColumnOf(table, [column, ...times], options)
   const labels = labelsOf(table.columns.get(targetColumn)!, options)
   const rows = upTo(table.places.length).filter((row) => labels[row])
   if (rows.length === 0) throw new DataError(faultText(`data: ${name} has no labels`, `some in ${targetColumn}`, 'none', 'name the target'))
   if (rows.length < table.places.length) note(`${name}: leaving out ${counted(table.places.length - rows.length, 'row')} without a target`)
-  const input = inputOf(kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!, options)
   const hasMasks = kindOfColumn(table, targetColumn) === 'image'
   const target = hasMasks ? 'mask' : (options.task ?? taskOf(labels.filter(Boolean), input))
   if (target === 'boxes' || (target === 'mask' && !hasMasks)) {
@@ -91,8 +93,8 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
   if (!options.known)
     note(`${name}: the model reads only the files in the column ${column}, and learns the column ${targetColumn} as ${target}${fix}`)
   const groups = group === undefined ? undefined : table.columns.get(columnNamed(table, 'split', group))
-  const [fileAt, maskAt] = [fileIn(table, column), hasMasks && fileIn(table, targetColumn)]
-  const others = [...table.columns].filter(([other]) => other !== column && other !== targetColumn)
+  const maskAt = hasMasks && fileIn(table, targetColumn)
+  const others = [...table.columns].filter(([other]) => ![column, targetColumn, ...times].includes(other))
   const examples = rows.map(
     (row): Example => ({
       ...fileAt(row),
@@ -104,10 +106,10 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
   return { name, input, target, column, targetColumn, examples }
 }
 
-function targetColumnOf(table: Table, column: string, { target, known, group, ignore = [] }: SourceOptions): string {
+function targetColumnOf(table: Table, ofFiles: readonly string[], { target, known, group, ignore = [] }: SourceOptions): string {
   const named = target ?? (table.hasHeader && table.columns.size > 2 ? known?.targetColumn : undefined)
   if (named !== undefined) return columnNamed(table, 'target', named)
-  const taken = [column, group, ...ignore.map((each) => columnNamed(table, 'ignore', each))]
+  const taken = [...ofFiles, group, ...ignore.map((each) => columnNamed(table, 'ignore', each))]
   const last = [...table.columns.keys()].findLast((name) => !taken.includes(name))
   if (last !== undefined) return last
   throw new ConfigError(faultText(`data: ${basename(table.path)} has no target`, 'a column of labels', 'only paths', 'add one'))

@@ -6,7 +6,8 @@ import { elements, withoutEntities } from '../../files/xml.ts'
 import type { Box } from '../../metrics/box-precision.ts'
 import { evenSample, type Example } from '../collection.ts'
 import { boundsOf } from './coco.ts'
-import { inSets, linesIn, type ReadSource, type SetName, setOfFile, type SourceOptions, textIn, withoutEnding } from './source.ts'
+import { listedSets } from './image-sets.ts'
+import { inSets, type ReadSource, setOfFile, type SourceOptions, textIn, withoutEnding } from './source.ts'
 
 /** The names of the images may repeat in several sets or folders. So a file beside the image comes first, and then one of its set. */
 const keysOf = (file: string): string[] => [withoutEnding(file), `${setOfFile(file)}:${withoutEnding(basename(file))}`]
@@ -25,24 +26,13 @@ export function findVocFolder(folder: string, files: readonly string[], { note }
   return async () => {
     note(`each image has its boxes in an XML file, as ${pairs[0].image} has ${basename(pairs[0].labels)}`)
     if (pairs.length < images.length) note(`images without an XML file of their own are left out, here ${images.length - pairs.length}`)
-    const listed = listedSets(folder, files)
+    const setOf = listedSets(folder, files, 'Main', note)
     const rows = pairs.map(({ image, labels }) => {
-      const set = listed.get(withoutEnding(basename(image))) ?? setOfFile(image)
+      const set = setOf(image) ?? setOfFile(image)
       return [set, { path: join(folder, image), ...labelsIn(labels) }] as const
     })
     return { name: basename(folder), input: 'image', target: 'boxes', ...inSets(rows, note) }
   }
-}
-
-/** The set of each image that `ImageSets/Main` lists. */
-function listedSets(folder: string, files: readonly string[]): Map<string, SetName> {
-  const lists = { train: 'train', val: 'validation', test: 'test' } as const
-  return new Map(
-    Object.entries(lists).flatMap(([name, set]) => {
-      const list = files.find((file) => file.endsWith(join('ImageSets', 'Main', `${name}.txt`)))
-      return list === undefined ? [] : linesIn(join(folder, list)).map((image) => [image, set] as const)
-    }),
-  )
 }
 
 const contentOf = (xml: string, name: string): string => elements(xml, name)[0]?.[2]?.trim() ?? ''

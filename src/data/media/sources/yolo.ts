@@ -1,10 +1,11 @@
 /** Boxes in YOLO's format: a text file for each image, with the class, the centre and the size of one box in each line, from 0 to 1. */
 import { existsSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, extname, join, resolve } from 'node:path'
 import { asFileFault, excerpt, faultAt } from '../../files/file-fault.ts'
 import { entriesOf, filesFrom } from '../../files/folder-entries.ts'
 import { imageFile, isFolder } from '../../files/part-files.ts'
 import type { Box } from '../../metrics/box-precision.ts'
+import { imageFormats } from '../../readers/image-file.ts'
 import { type Collection, evenSample, type Example } from '../collection.ts'
 import { boundsOf } from './coco.ts'
 import {
@@ -121,36 +122,81 @@ async function formNear(folders: readonly string[]): Promise<Form> {
 const wholeImage = { width: 1, height: 1 }
 
 function collectionOf(name: string, images: Images, form: Form, { note }: SourceOptions): Collection {
-  let unlabelled = 0
-  const rows = images.map(([set, path]): [SetName | undefined, Example] => {
-    const labels = labelFileOf(path)
-    if (labels === undefined) unlabelled++
-    return [set, { path, frame: wholeImage, boxes: labels === undefined ? [] : boxesIn(labels, form) }]
-  })
+  const labelFiles = images.map(([, path]) => labelFileOf(path))
+  const folders = new Map(images.flatMap(([, path], at) => (labelFiles[at] ? [[dirname(path), dirname(labelFiles[at])] as const] : [])))
+  const strays = [...folders].flatMap(([ofImages, ofLabels]) => labelsWithoutImage(ofImages, ofLabels))
+  if (strays.length > 0) note(`files of labels without an image are left out, here ${strays.length}, such as ${strays[0]}`)
+  const unlabelled = labelFiles.filter((file) => file === undefined).length
   if (unlabelled > 0) note(`images without a file of labels count as having no objects, here ${unlabelled}`)
+  const lines = labelFiles.map((file) => (file === undefined ? [] : labelLines(file)))
+  const long = lines.flat().filter(isLong)
+  const hasKeyPoints = form.hasKeyPoints || areKeyPoints(long)
+  if (long.length > 0 && !form.hasKeyPoints)
+    note(
+      `lines of labels with more than six fields are ${hasKeyPoints ? 'boxes with key points' : 'polygons (for key points, set kpt_shape)'}`,
+    )
+  const rows = images.map(([set, path], at): [SetName | undefined, Example] => {
+    return [set, { path, frame: wholeImage, boxes: lines[at].map((line) => boxOf(line, { ...form, hasKeyPoints })) }]
+  })
   return { name, input: 'image', target: 'boxes', classes: [...form.names.values()], ...inSets(rows, note) }
 }
 
-/** A confidence or key points may follow the box. Otherwise a line with more numbers is a polygon. */
-function boxesIn(path: string, { names, hasKeyPoints }: Form): Box[] {
+/** Ultralytics reads these images, but sharp does not. */
+const otherImage = /\.(hei[cf]|jp2|dng|pfm)$/i
+
+/** @throws {DataError} if the image of some labels is there, but in a format that cannot be read */
+function labelsWithoutImage(ofImages: string, ofLabels: string): string[] {
+  const namesIn = (folder: string): string[] => entriesOf(folder).map(({ name }) => name)
+  const beside = namesIn(ofImages)
+  const readable = new Set(beside.filter((name) => imageFile.test(name)).map(withoutEnding))
+  const strays = namesIn(ofLabels).filter((name) => name.endsWith('.txt') && !namesFile.test(name) && !readable.has(withoutEnding(name)))
+  const stems = new Set(strays.map(withoutEnding))
+  const other = beside.find((name) => otherImage.test(name) && stems.has(withoutEnding(name)))
+  if (other === undefined) return strays.map((name) => join(ofLabels, name))
+  throw faultAt({ area: 'yolo', path: join(ofImages, other) }, 'the image cannot be read', imageFormats, extname(other), 'save it as JPEG')
+}
+
+/** One object: its class, and the numbers after it. */
+interface LabelLine {
+  readonly path: string
+  readonly line: number
+  readonly text: string
+  readonly label: string
+  readonly numbers: readonly number[]
+}
+
+/** Leaves out empty and repeated lines. */
+function labelLines(path: string): LabelLine[] {
   const seen = new Set([''])
-  return linesIn(path).flatMap((line, at) => {
-    if (seen.size === seen.add(line).size) return []
-    const fault = (what: string, expected: string, fix: string) =>
-      faultAt({ area: 'yolo', path, line: at + 1 }, what, expected, excerpt(line), fix)
-    const [label, ...fields] = line.split(/\s+/)
-    const numbers = fields.map((field) => Number(field.replace(',', '.')))
-    const [x, y, width, height] = numbers
-    // The third number of a key point says whether it is visible.
-    const hasVisibilities = numbers.length % 3 === 1 && numbers.slice(4).every((number, at) => at % 3 < 2 || [0, 1, 2].includes(number))
-    const isPolygon = numbers.length > 4 && numbers.length % 2 === 0 && !hasKeyPoints && !hasVisibilities
-    const place = boundsOf(isPolygon ? numbers : [x - width / 2, y - height / 2, x + width / 2, y + height / 2])
-    if (!place) throw fault('the box cannot be read', 'the class, x, y, width and height', 'correct the line')
-    if (Math.max(place.x, place.y, place.width, place.height) > 2)
-      throw fault('the box seems to be in pixels', '0 to 1', 'divide by the size of the image')
-    if (Number.isNaN(Number(label))) return { class: label, ...place }
-    const number = String(Number(label))
-    if (names.size > 0 && !names.has(number)) throw fault('the class has no name', `0 to ${names.size - 1}`, 'add it to the names')
-    return { class: names.get(number) ?? number, ...place }
+  return linesIn(path).flatMap((text, at) => {
+    if (seen.size === seen.add(text).size) return []
+    const [label, ...fields] = text.split(/\s+/)
+    return { path, line: at + 1, text, label, numbers: fields.map((field) => Number(field.replace(',', '.'))) }
   })
+}
+
+/** A short line is a box, perhaps with a confidence. */
+const isLong = ({ numbers }: LabelLine): boolean => numbers.length > 5
+
+/** Every third number of key points is a visibility of 0, 1 or 2. A few polygons that touch the edge could look like that, but without a 2. */
+function areKeyPoints(lines: readonly LabelLine[]): boolean {
+  const visibilities = lines.flatMap(({ numbers }) => numbers.slice(4).filter((_, at) => at % 3 === 2))
+  const areAlike = lines.every(({ numbers }) => numbers.length === lines[0].numbers.length && numbers.length % 3 !== 0)
+  return areAlike && visibilities.every((number) => [0, 1, 2].includes(number)) && (visibilities.includes(2) || lines.length >= 10)
+}
+
+/** A confidence may follow a box, its key points or a polygon. */
+function boxOf(object: LabelLine, { names, hasKeyPoints }: Form): Box {
+  const { path, line, text, label, numbers } = object
+  const fault = (what: string, expected: string, fix: string) => faultAt({ area: 'yolo', path, line }, what, expected, excerpt(text), fix)
+  const [x, y, width, height] = numbers
+  const corners = numbers.slice(0, numbers.length - (numbers.length % 2))
+  const place = boundsOf(isLong(object) && !hasKeyPoints ? corners : [x - width / 2, y - height / 2, x + width / 2, y + height / 2])
+  if (!place) throw fault('the box cannot be read', 'the class, x, y, width and height', 'correct the line')
+  if (Math.max(place.x, place.y, place.width, place.height) > 2)
+    throw fault('the box seems to be in pixels', '0 to 1', 'divide by the size of the image')
+  if (Number.isNaN(Number(label))) return { class: label, ...place }
+  const number = String(Number(label))
+  if (names.size > 0 && !names.has(number)) throw fault('the class has no name', `0 to ${names.size - 1}`, 'add it to the names')
+  return { class: names.get(number) ?? number, ...place }
 }

@@ -54,6 +54,7 @@ export const boxes: TargetKind = {
 export function trueBoxes({ boxes: given = [], frame }: Example, extent: Extent): readonly Box[] {
   if (!frame) return given
   if (!liesOnSide(frame, extent)) return given.map((box) => scaled(box, extent.width / frame.width, extent.height / frame.height))
+  if (frame.isUpright) return given.map((box) => scaled(box, extent.width / frame.height, extent.height / frame.width))
   const reversed = reversedAxes(extent)
   return given.map((box) => {
     const { x: y, y: x, width: height, height: width } = scaled(box, extent.height / frame.width, extent.width / frame.height)
@@ -63,7 +64,11 @@ export function trueBoxes({ boxes: given = [], frame }: Example, extent: Extent)
 
 const hasArea = ({ width, height }: Box): boolean => width > 0 && height > 0
 
-const isEmptyIn = ({ frame }: Example, box: Box): boolean => !hasArea(frame ? clipped(box, frame) : box)
+function isEmptyIn({ frame }: Example, box: Box): boolean {
+  if (!frame) return !hasArea(box)
+  const frames = frame.isUpright ? [frame, { width: frame.height, height: frame.width }] : [frame]
+  return !frames.some((each) => hasArea(clipped(box, each)))
+}
 
 function scaled<Each extends Box>(box: Each, across: number, down: number): Each {
   return { ...box, x: box.x * across, y: box.y * down, width: box.width * across, height: box.height * down }

@@ -1,0 +1,45 @@
+import { execFileSync } from 'node:child_process'
+import { chmodSync, readFileSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { hasFfmpeg, tones, wav, write } from '../../../../tests/media/made-up.ts'
+import { skipsWithout } from '../../../../tests/skips-without.ts'
+import { tempFolder } from '../../../../tests/temp-folder.ts'
+import { BackendError, DataError } from '../../../base/errors.ts'
+import { audio } from './audio.ts'
+
+const folder = tempFolder('ffmpeg')
+const samplesOf = async (content: Uint8Array) =>
+  (await audio.decoder({ kind: 'audio', rate: 8000, length: 640 }, 'whole')({ content, path: 'x' })).parts[0]
+
+describe.skipIf(skipsWithout('ffmpeg', hasFfmpeg()))('ffmpeg', () => {
+  afterEach(() => vi.unstubAllEnvs())
+  const stereo = wav(tones('a'), { channels: 2 })
+
+  function flac(): Uint8Array {
+    execFileSync('ffmpeg', ['-v', 'error', '-y', '-i', write(join(folder, 'a.wav'), stereo), join(folder, 'a.flac')])
+    return readFileSync(join(folder, 'a.flac'))
+  }
+
+  /** Each call of ffmpeg runs these lines first. */
+  function startWith(lines: string): void {
+    chmodSync(write(join(folder, 'bin/ffmpeg'), `#!/bin/sh\n${lines}\nPATH='${process.env['PATH']}' exec ffmpeg "$@"\n`), 0o755)
+    vi.stubEnv('PATH', join(folder, 'bin') + delimiter + process.env['PATH'])
+  }
+
+  it('gives the samples of a stereo WAV file', async () => expect(await samplesOf(flac())).toEqual(await samplesOf(stereo)))
+
+  it('gets a second try after it was killed', async () => {
+    const content = flac()
+    startWith(`mkdir '${folder}/killed' 2>/dev/null && kill -KILL $$`)
+    expect(await samplesOf(content)).toEqual(await samplesOf(stereo))
+  })
+
+  it.each(['kill -KILL $$', 'kill -INT $$', 'exit 255'])('does not blame the file for %s', async (line) => {
+    const content = flac()
+    startWith(line)
+    await expect(samplesOf(content)).rejects.toThrow(BackendError)
+  })
+
+  it('blames a damaged file', () => expect(samplesOf(Buffer.from('fLaC and no more'))).rejects.toThrow(DataError))
+})
