@@ -58,3 +58,12 @@ it('scores at chance if the edges say nothing, although every node has two rows'
   const { summary } = await runWorkload(train, { edges: await data.readEdges(pairs), workers: 2 })
   expect(summary.finalMetric).toBeLessThan(0.65)
 })
+
+it.each(['unknown', '-1'])('never learns the mark %s as a class', slow, async (mark) => {
+  const marked = join(folder, 'marked.csv')
+  writeFileSync(marked, ['id,club', ...upTo(300).map((node) => [node, node % 4 ? mark : clubs[node % 3]])].join('\n'))
+  const run = ['run', '--data', marked, '--edges', edges, '--steps', '60', '--out', `${out}${mark}`]
+  const [advice] = /--missing-values=[^;]+/.exec((await tutti(...run)).stderr)!
+  await tutti(...run, advice)
+  expect((await tutti('predict', `${out}${mark}`, marked, '--keep', 'id')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
+})

@@ -55,3 +55,13 @@ it.each([
 ])('refuses %j', async (content, message) => {
   await expect(read('bad.txt', content)).rejects.toThrow(message)
 })
+
+it('leaves out the rows with a missing node, and keeps NA among names', async () => {
+  expect(await read('staff.csv', 'id,boss\n1,NULL\n2,1\n3,NA\n\\N,2\n4,2\n')).toBe('2/1/4/2')
+  expect((await readEdges(join(folder, 'staff.csv'))).assumed).toContainEqual({
+    kind: 'rows',
+    text: expect.stringContaining('3 rows in which a node is NULL, NA, \\N'),
+  })
+  expect(await read('borders.csv', 'from,to\nNA,ZA\nIS,NULL\n')).toBe('NA/ZA')
+  expect(await read('words.csv', 'from,to\nNULL,void\nnil,none\n', { missingValues: ['none'] })).toBe('NULL/void')
+})

@@ -11,7 +11,14 @@ import { type NodeOptions, type NodeRows, nodeName, readNodes } from './read-nod
 
 type Pairs = readonly (readonly (string | number)[])[]
 
-const known = { ignore: kinds.array, rows: kinds.count, header: kinds.flag, encoding: kinds.text, sheet: true } as const
+const known = {
+  ignore: kinds.array,
+  rows: kinds.count,
+  header: kinds.flag,
+  missingValues: kinds.array,
+  encoding: kinds.text,
+  sheet: true,
+} as const
 const pathOrList = { expected: 'a path or a list of pairs', fits: (value: unknown) => kinds.text.fits(value) || Array.isArray(value) }
 
 /**

@@ -1,11 +1,12 @@
 /** Reads the nodes of each row of a file, in their order and with all repetitions. */
 import { throwIfAborted } from '../../base/abort.ts'
 import { listed } from '../../base/text/fault-text.ts'
+import { counted } from '../../base/text/format.ts'
 import type { Assumption } from '../assumption.ts'
 import { excerpt, faultAt, noRows, openFault } from '../files/file-fault.ts'
 import { currentParts } from '../files/part-files.ts'
 import type { ReadContext } from '../read-context.ts'
-import { columnIndex } from '../readers/table-columns.ts'
+import { columnIndex, missingWords } from '../readers/table-columns.ts'
 import { type CodedNames, NameCodes } from '../name-codes.ts'
 import { type LineOptions, type NodeLine, nodeLines } from './node-lines.ts'
 
@@ -16,6 +17,8 @@ export interface NodeOptions extends LineOptions {
   readonly rows?: number | undefined
   /** Whether the first line of a text file names the columns (default: detected). */
   readonly header?: boolean | undefined
+  /** A row with one of these names is no edge (default: `NULL` and `\N`; among numbers, also the other words of tables, such as `NA`). */
+  readonly missingValues?: readonly string[] | undefined
 }
 
 /** A graph that new rows refer to. */
@@ -60,7 +63,9 @@ export async function readNodes(path: string, reading: NodeReading, context: Rea
     if (layout) layouts.push(layout)
   }
   if (nodes.length === 0) throw noRows({ area: 'edges', path }, 'none', 'check the path')
-  return { nodes: nodes.finish(), columns: layouts[0].columns, assumed: layouts[0].assumed }
+  const [{ columns, assumed }, gaps] = [layouts[0], layouts.flatMap((layout) => layout.gaps)]
+  const text = `left out ${counted(gaps.length, 'row')} in which a node is ${listed([...new Set(gaps)])} (if that is a name, set the missing values)`
+  return { nodes: nodes.finish(), columns, assumed: gaps.length > 0 ? [...assumed, { kind: 'rows', text }] : assumed }
 }
 
 async function addFile(nodes: NameCodes, path: string, reading: NodeReading, context: ReadContext): Promise<Layout | undefined> {
@@ -77,7 +82,14 @@ async function addFile(nodes: NameCodes, path: string, reading: NodeReading, con
       if (nodes.length >= rows * width) return layout
       // Files that were joined repeat their header.
       if (layout.header?.every((name, at) => name === row.fields[at])) continue
-      for (let side = 0; side < width; side++) nodes.add(nodeAt(row, places[side], path, reading))
+      const first = nodeAt(row, places[0], path, reading)
+      const second = width === 2 ? nodeAt(row, places[1], path, reading) : undefined
+      if (layout.missing.has(first)) layout.gaps.push(first)
+      else if (layout.missing.has(second)) layout.gaps.push(second!)
+      else {
+        nodes.add(first)
+        if (second !== undefined) nodes.add(second)
+      }
     }
   }
   return layout
@@ -94,6 +106,9 @@ function nodeAt({ fields, line }: NodeLine, place: number | undefined, path: str
 interface Layout extends Omit<NodeRows, 'nodes'> {
   readonly places: readonly number[]
   readonly header: readonly string[] | undefined
+  readonly missing: ReadonlySet<string | undefined>
+  /** The missing name of each row that is left out. */
+  readonly gaps: string[]
 }
 
 function layoutOf(block: readonly NodeLine[], reading: NodeReading): Layout {
@@ -123,7 +138,16 @@ function layoutOf(block: readonly NodeLine[], reading: NodeReading): Layout {
     })
   if (others.length > 0)
     assumed.push({ kind: 'rows', text: `the nodes are in ${titles(places).join(' and ')}; not used: ${listed(titles(others))}` })
-  return { places, header, columns: names && titles(places), assumed }
+  // New rows for a model keep their places, so none is left out.
+  const missing = new Set(known ? [] : (reading.missingValues ?? missingNames(block.slice(header ? 1 : 0), places)))
+  return { places, header, columns: names && titles(places), assumed, missing, gaps: [] }
+}
+
+/** `NA` and `None` may be the names of a country or a word, but not among numbers. */
+function missingNames(rows: readonly NodeLine[], places: readonly number[]): readonly string[] {
+  const all = [...missingWords, '\\N']
+  const isNumberOrGap = (name = ''): boolean => Number.isFinite(Number(name)) || all.includes(name.trim())
+  return rows.every(({ fields }) => places.every((at) => isNumberOrGap(fields[at]))) ? all : ['NULL', '\\N']
 }
 
 /** A database numbers its edges, as in `id,user_id,friend_id`. */

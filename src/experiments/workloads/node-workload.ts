@@ -51,6 +51,7 @@ export function nodeWorkload(
   const column = nodeColumnOf(featureNames)
   if (!classes || column === undefined)
     throw new ConfigError(`run: ${name} is no table of nodes — expected a header, a column of names, and a target with classes`)
+  if (!resume) requireKnownClasses(table)
   const divided = withTestShare(table, seed)
   const sets = divided.test ? [divided, divided.test] : [divided]
   const { names, nodesOfSets } = numberNodes(sets, featureNames.indexOf(column), edges)
@@ -86,6 +87,15 @@ export function nodeWorkload(
     evaluations: 10,
   })
   return { workload, data }
+}
+
+/** Many graphs mark their unlabelled nodes with a word, or with −1. That would become the answer for nearly all nodes. */
+function requireKnownClasses({ classes = [], target, targetName }: Dataset): void {
+  const isMostCommon = (label: number): boolean => 2 * target!.values.filter((each) => each === label).length > target!.values.length
+  const mark = classes.find((name, label) => /^(unknown|unlabell?ed)$/i.test(name) || (Number(name) === -1 && isMostCommon(label)))
+  if (mark === undefined || classes.length < 3) return
+  const fix = `if such nodes have no class, add --missing-values=${mark}; otherwise rename it`
+  throw new DataError(faultText(`run: ${targetName} has the class ${mark}`, 'an empty cell for a node without a class', mark, fix))
 }
 
 /** The nodes of the edges keep their numbers, and those that only the table has follow them. */

@@ -9,7 +9,7 @@ import { showLoading } from './show-loading.ts'
 import type { Reporter } from '../caller.ts'
 
 /** The flags for reading that apply to a list of edges. */
-export const edgeFlags = ['query', 'sheet', 'encoding', 'ignore', 'rows'] as const
+export const edgeFlags = ['query', 'sheet', 'encoding', 'ignore', 'rows', 'missingValues'] as const
 
 /** Reads the user's graph, and prints what the reader assumed. */
 export async function loadEdges(
@@ -17,9 +17,9 @@ export async function loadEdges(
   settings: Pick<FileSettings, (typeof edgeFlags)[number]>,
   output: Reporter,
 ): Promise<Dataset> {
-  const { sheet, encoding, ignore, rows } = settings
+  const { sheet, encoding, ignore, rows, missingValues } = settings
   const path = await pathOfTable(source, settings, output)
-  const options = present({ sheet, encoding, rows, ignore: ignore?.flat() })
+  const options = present({ sheet, encoding, rows, missingValues: missingValues?.flat(), ignore: ignore?.flat() })
   const edges = await showLoading(output, basename(path), (onProgress) => readEdges(path, { ...options, onProgress }))
   for (const { text } of edges.assumed ?? []) output.note(shownText(text))
   output.note(`the graph has ${counted(edges.vocabulary!.length, 'node')} and ${counted(edges.rows, 'edge')}`)
