@@ -43,7 +43,7 @@ export interface Point {
   readonly value: number
 }
 
-const dayMs = 86_400_000
+export const dayMs = 86_400_000
 
 /** The rows of a file, from the earliest to the latest. */
 export async function readPoints(path: string, series: PublicSeries): Promise<Point[]> {

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { autofit, data } from 'tutti'
 import { type BenchContext, type BenchRow, mean, PythonPeer } from '../../dist/experiments/bench/bench.js'
 import { findData } from '../autofit/mixed-tables.ts'
-import { type Point, type PublicSeries, publicSeries, readPoints } from './series.ts'
+import { dayMs, type Point, type PublicSeries, publicSeries, readPoints } from './series.ts'
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen
@@ -54,7 +54,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
 async function outcomesAfter(
   origin: number,
   points: readonly Point[],
-  { horizon, season, by }: PublicSeries,
+  { horizon, season, by, position: positionOf }: PublicSeries,
   peer: PythonPeer | undefined,
   signal: AbortSignal,
 ): Promise<Outcome[]> {
@@ -67,11 +67,14 @@ async function outcomesAfter(
   for (const group of new Set(past.map((point) => point.group))) {
     const known = past.filter((point) => point.group === group)
     const values = filled(known, season)
-    const ours = forecasts.filter((row) => !by || row.group?.['group'] === group)
+    // tutti skips the days on which a series is closed, so its rows are found by their times.
+    const rows = forecasts.filter((row) => !by || row.group?.['group'] === group)
+    const ours = new Map(rows.map((row) => [positionOf(typeof row.time === 'string' ? Date.parse(row.time) / dayMs : row.time), row]))
     const ets = (await peer?.round(1, { values, horizon, season, level }))?.['forecasts'] as Forecast[] | undefined
     for (const { position, value } of points.filter((point) => point.group === group)) {
       const at = position - known.at(-1)!.position - 1
-      if (at >= 0 && at < horizon) outcomes.push({ value, naive: values.at((at % season) - season)!, ours: ours[at], ets: ets?.[at] })
+      if (at >= 0 && at < horizon)
+        outcomes.push({ value, naive: values.at((at % season) - season)!, ours: ours.get(position)!, ets: ets?.[at] })
     }
   }
   return outcomes
