@@ -1,5 +1,6 @@
 import type { Collection } from '../../data/media/collection.ts'
-import { holdingOf, type Recipe, type RecipeOptions } from './recipe.ts'
+import { holdingOf } from './holding.ts'
+import type { Recipe, RecipeOptions } from './recipe.ts'
 import type { ScoreModel } from '../../experiments/workloads/workload.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { holdOutFiles } from '../media/hold-out-files.ts'

@@ -11,6 +11,7 @@ import type { Warning } from '../../estimators/trust/warning.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import type { SplitRule } from '../../estimators/model-selection/split-rule.ts'
 import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
+import { holdingOf } from './holding.ts'
 
 /** The data of a run, and what learns it. */
 export interface Material {
@@ -35,6 +36,8 @@ export interface RecipeOptions extends Omit<FineTuning, 'system'> {
   readonly split?: string
   /** For a new network of files: the longer side of its images or clips, in pixels. */
   readonly imageSize?: number
+  /** For a new network of recordings: the samples per second that it hears (default: those of most files, at most 16,000). */
+  readonly sampleRate?: number
   /** Whether the training files are flipped and shifted (default: true). */
   readonly augment?: boolean
   /** The number of tokens after which texts are cut. */
@@ -61,12 +64,6 @@ interface Task {
   accepts(material: Material): boolean
   recipe(material: Material, options: RecipeOptions): Promise<Recipe>
 }
-
-/** The options that decide which rows are held out. */
-export const holdingOf = (options: RecipeOptions) => ({
-  ...options,
-  isPrivate: options.system?.isPrivate?.(options.systemOptions ?? {}) === true,
-})
 
 async function rowsOf({ data }: Material, options: RecipeOptions, mostTestRows?: number) {
   return (await import('../read/test-rows.ts')).withTestRows(data as Dataset, holdingOf(options), mostTestRows)
