@@ -4,7 +4,7 @@ import { objectIn } from '../base/files/object-in.ts'
 import { kinds } from '../base/option-checks.ts'
 import { faultText } from '../base/text/fault-text.ts'
 import { excerpt } from './files/file-fault.ts'
-import { jsonOf, textOf } from './tables/columns.ts'
+import { textOf } from './tables/columns.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -20,9 +20,22 @@ export interface Conversation {
   readonly tools?: unknown
 }
 
-/** Whether a value is a list of objects with a role, of which some have a content. */
+/** The usual names of a column of conversations. */
+export const chatColumns: readonly (string | undefined)[] = ['messages', 'conversations']
+
+/** Whether a value is a list of objects with a role, of which some have a content. ShareGPT calls these `from` and `value`. */
 export function isMessages(value: unknown): value is readonly Fields[] {
-  return Array.isArray(value) && value.every((each) => typeof each?.role === 'string') && value.some((each) => 'content' in each)
+  if (!Array.isArray(value)) return false
+  if (value.every((each) => typeof each?.role === 'string')) return value.some((each) => 'content' in each)
+  return value.every((each) => typeof each?.from === 'string' && 'value' in each) && value.some(({ from }) => shareGptRoles.has(from))
+}
+
+const shareGptRoles = new Map<unknown, string>(Object.entries({ human: 'user', user: 'user', gpt: 'assistant', observation: 'tool' }))
+
+function fromShareGpt({ from, value, ...others }: Fields): Fields {
+  if (from !== 'function_call') return { ...others, role: shareGptRoles.get(from) ?? from, content: value }
+  const calls = [objectIn(textOf(value)) ?? []].flat().map((call) => ({ type: 'function', function: call }))
+  return { ...others, role: 'assistant', ...(calls.length > 0 ? { tool_calls: calls } : { content: value }) }
 }
 
 /** Whether a value that could be a list of rows is a single conversation. */
@@ -33,21 +46,7 @@ export const startsAsMessages = (text: string): boolean => /^\s*(\[\s*[{\]]|\{"m
 
 /** Whether a cell shows that its column has conversations. */
 export const isChatCell = (text: string, column: string): boolean =>
-  startsAsMessages(text) && (column === 'messages' || isConversation(objectIn(text)))
-
-/**
- * The cell of a prompt as a text.
- * @param tools - The cell of the column `tools`, which applies only to a conversation
- * @throws {DataError} for a list or an object that is no conversation
- */
-export function promptText(cell: unknown, column: string | undefined, tools: unknown, row: number): string {
-  const text = textOf(cell)
-  const conversation = conversationIn(text, row)
-  if (conversation) return tools ? jsonOf({ ...conversation, tools: toolsIn(tools, row) }) : text
-  const isNested = Array.isArray(cell) || (kinds.object.fits(cell) && !ArrayBuffer.isView(cell))
-  if (isNested || (column === 'messages' && startsAsMessages(text))) throw unreadableMessages(text, row)
-  return text
-}
+  startsAsMessages(text) && (chatColumns.includes(column) || isConversation(objectIn(text)))
 
 export function unreadableMessages(text: string, row: number): DataError {
   const expected = 'JSON such as [{"role": "user", "content": "Hello"}]'
@@ -55,19 +54,13 @@ export function unreadableMessages(text: string, row: number): DataError {
   return new DataError(faultText('text: the messages cannot be read', expected, `${excerpt(text)} in row ${row}`, fix), { row })
 }
 
-function toolsIn(cell: unknown, row: number): unknown {
-  const tools = typeof cell === 'string' ? objectIn(cell) : cell
-  if (Array.isArray(tools)) return tools
-  const got = `${excerpt(textOf(cell))} in row ${row}`
-  throw new DataError(faultText('text: the tools cannot be read', 'a list in JSON', got, 'correct or remove that column'), { row })
-}
-
 /** The conversation whose JSON a text is. Undefined for any other text. @throws {DataError} if a message has an image or a sound */
 export function conversationIn(text: string, row: number): Conversation | undefined {
   const value: unknown = startsAsMessages(text) ? objectIn(text) : undefined
   if (!isConversation(value)) return undefined
   const { messages, tools } = withoutNulls(isMessages(value) ? { messages: value } : value) as Conversation
-  return { messages: messages.map((message) => ({ ...message, content: contentOf(message, row) })), tools }
+  const usual = messages.map((message) => ('role' in message ? message : fromShareGpt(message)) as Message)
+  return { messages: usual.map((message) => ({ ...message, content: contentOf(message, row) })), tools }
 }
 
 /** Whether a model can learn from a message: the assistant says something, or calls a tool. */

@@ -34,7 +34,9 @@ export function chosenColumn(
 }
 
 /** The columns in which a language model looks for its prompts, in this order. @param trainedOn - That of its training */
-export const promptColumns = (trainedOn: string | undefined): string[] => [...new Set([trainedOn ?? 'text', 'text', 'messages', 'prompt'])]
+export const promptColumns = (trainedOn: string | undefined): string[] => [
+  ...new Set([trainedOn ?? 'text', 'text', 'messages', 'prompt', 'conversations', 'instruction']),
+]
 
 /** The column that a model has learned from, or else one with a usual name. The case of the name may differ. */
 export function usualTextColumn(names: readonly string[], trainedOn: string | undefined, isPrompt = false): string | undefined {

@@ -144,6 +144,30 @@ it.skipIf(!python)('Python ends an answer with the token of the chat template, a
   expect(String(printed)).toBe('[[1, 35]]\n[[1, 35]]\n')
 })
 
+it.skipIf(!python)("writes the tokens of Python with the model's own settings", async () => {
+  const settings = [
+    {},
+    { repetition_penalty: 1.5 },
+    { suppress_tokens: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17] },
+    { do_sample: true, top_p: 0.001 },
+  ]
+  const folders = settings.map((each) => changedFiles(home, 'llama', { 'generation_config.json': each }))
+  const script = `import sys, json, transformers as t
+def tokens(folder):
+    ids = t.AutoTokenizer.from_pretrained(folder)('the end', return_tensors='pt').input_ids
+    model = t.AutoModelForCausalLM.from_pretrained(folder, dtype='float32')
+    return model.generate(ids, max_new_tokens=12)[0, ids.shape[1]:].tolist()
+print(json.dumps([tokens(folder) for folder in sys.argv[1:]]))`
+  const how = { env: { ...process.env, HF_HUB_OFFLINE: '1' }, stdio: 'pipe' } as const
+  const theirs: number[][] = JSON.parse(String(execFileSync(python!, ['-c', script, ...folders], how)))
+  expect(new Set(theirs.map(String)).size).toBe(3)
+  for (const [at, folder] of folders.entries()) {
+    await using model = await loadPretrained(folder, { maxTokens: 32 })
+    const { values } = await model.predict(['the end'], { tokens: 12, ...(at < 3 && { temperature: 0 }) })
+    expect([...values].slice(0, theirs[at]!.length)).toEqual(theirs[at])
+  }
+})
+
 it.each<[string, (model: TrainedModel) => TrainedModel, string, string[], RegExp]>([
   ['gpt2', (model) => model.replaceHead(2), 'gpt2', [], /the head reads the mean of the tokens/],
   ['timm-resnet', (model) => model, 'timm-resnet', [], /transformers has no class/],

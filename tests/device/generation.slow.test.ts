@@ -17,6 +17,12 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(await model.predict(prompts, { ...options, device: 'gpu' })).toEqual(await model.predict(prompts, options))
   })
 
+  it('penalises the same tokens', async () => {
+    await using model = await loadPretrained(folderOf('llama'))
+    const options = { tokens: 12, temperature: 0, repetitionPenalty: 3 }
+    expect(await model.predict(['a b'], { ...options, device: 'gpu' })).toEqual(await model.predict(['a b'], options))
+  })
+
   it('a prompt of several passes gives the same text, and the second call uploads no weights', async () => {
     await using model = await loadPretrained(folderOf('llama'))
     const [prompts, options] = [['a b c '.repeat(25)], { tokens: 8, temperature: 0 }]

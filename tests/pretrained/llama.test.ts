@@ -201,7 +201,7 @@ it('gives the greedy answers of transformers with SmolLM2', { ...slow, timeout: 
     decoder.begin(0, given)
     for (const token of answer) {
       decoder.step(1)
-      expect(sampleToken(decoder.logits(0), 0, 1, 0)).toBe(token)
+      expect(sampleToken(decoder.logits(0), { temperature: 0, topK: 1, topP: 1 }, 0)).toBe(token)
       decoder.append(0, token)
     }
   }

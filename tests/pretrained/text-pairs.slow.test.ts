@@ -59,6 +59,35 @@ describe('a language model', () => {
     await json('run', '--resume', out, '--steps', '121')
   })
 
+  const layouts = {
+    alpaca: pairs.map(({ prompt, completion }) => ({ instruction: 'say', input: prompt, output: completion })),
+    system: pairs.map(({ prompt, completion }) => ({ system: prompt, prompt: 'say', completion })),
+    shareGpt: pairs.map(({ prompt, completion }) => ({
+      conversations: Object.entries({ human: prompt, gpt: completion }).map(([from, value]) => ({ from, value })),
+    })),
+  }
+
+  it.each(Object.entries(layouts))('learns the layout %s from all its columns', async (name, rows) => {
+    const out = await run(name, write(`${name}.jsonl`, repeated<Record<string, unknown>>(rows)), '--model', tiny('llama'))
+    for (const file of ['new.jsonl', 'new.csv', 'new.parquet'].map((each) => write(name + each, rows))) {
+      expect(textsOf(await json('predict', out, file)), file).toEqual(answers)
+      expect(await evaluate(out, file, '--generate'), file).toMatchObject({ exactMatch: 1 })
+    }
+    const model = await load(out, { kind: 'network' })
+    expect(await model.predictRows(rows)).toEqual(answers.map((prediction) => ({ prediction })))
+    expect((await model.predict(rows)).texts).toEqual(answers)
+  })
+
+  it('refuses several columns of text in an unknown layout', async () => {
+    const file = write(
+      'preferences.jsonl',
+      distinct.map(({ prompt, completion }) => ({ prompt, chosen: completion, rejected: 'no' })),
+    )
+    const flags = ['run', '--data', file, '--model', tiny('llama'), '--steps', '1', '--out', join(root, 'preferences')]
+    expect((await tutti(...flags)).stderr).toContain('has several columns of text')
+    expect(await tutti(...flags, '--text', 'chosen')).toMatchObject({ exitCode: 0 })
+  })
+
   it('evaluate cuts generated answers at --tokens', async () => {
     const [out, file] = [join(root, 'pairs'), write('cut.jsonl', pairs)]
     expect(await evaluate(out, file, '--generate', '--tokens', '3')).toMatchObject({ exactMatch: 0.5 })

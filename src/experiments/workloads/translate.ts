@@ -13,7 +13,7 @@ import type { FinishedRun, ScoreModel } from './workload.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { answerer, notesFor } from '../../nn/inference/answerer.ts'
 import { decodeUncached } from '../../nn/inference/generation/decode-uncached.ts'
-import { sampleToken } from '../../nn/inference/generation/sample-token.ts'
+import { greedy, sampleToken } from '../../nn/inference/generation/sample-token.ts'
 import { scoreAnswers } from '../../nn/inference/generation/score-answers.ts'
 import { columnsOfExamples, examplesOf } from '../../nn/pretrained/chat/find-examples.ts'
 import { type DeviceChoice, deviceOf } from '../../nn/device-choice.ts'
@@ -65,7 +65,7 @@ export async function translate(model: TrainedModel, { rows, features }: Dataset
   const prompts = upTo(rows).map((row) => features.values.subarray(row * width, (row + 1) * width - predictor.shape[0]! + 1))
   const words = prompts.map((): number[] => [])
   function next(row: number, logits: Float32Array): number | undefined {
-    const word = sampleToken(logits, 0, 1, 0)
+    const word = sampleToken(logits, greedy, 0)
     if (word === endId || word < 0) return undefined
     words[row]!.push(word)
     return word

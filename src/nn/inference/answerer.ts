@@ -5,6 +5,7 @@
  *                                           ├─▶ block ── answerBlock ─▶ answers and notes
  *     a file ───────────────── fileBlocks ──┘
  */
+import type { PromptColumns } from '../../data/prompt-text.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import type { MediaFile } from '../../data/media/media-file.ts'
 import type { Media } from '../../data/media/targets/target-kind.ts'
@@ -53,6 +54,8 @@ export interface TextInputs {
   readonly secondColumn?: string | undefined
   /** Whether a text is a prompt, and may thus be a conversation (default: false). */
   readonly isPrompt?: boolean
+  /** For prompts: the columns of the training, even if the user has chosen another `column`. */
+  readonly learned?: PromptColumns
   /** Whether the cells of a table keep the spaces around them, as the prompts of training did (default: false). */
   readonly isExact?: boolean | undefined
 }

@@ -77,8 +77,9 @@ export function networkAnswerer(
 
 function networkInputs({ model, table }: Network): Inputs {
   if (table.text) {
-    const { column, secondColumn, answers } = table.text
-    return { kind: 'texts', column, secondColumn, ...(generates({ model, table }) && { isPrompt: true, isExact: answers }) }
+    const { column, secondColumn, answers, inputColumn, systemColumn } = table.text
+    const learned = { column, ...(inputColumn && { inputColumn }), ...(systemColumn && { systemColumn }) }
+    return { kind: 'texts', column, secondColumn, ...(generates({ model, table }) && { isPrompt: true, isExact: answers, learned }) }
   }
   const media = mediaOf(table)
   if (media) return { kind: 'files', media }

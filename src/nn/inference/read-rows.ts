@@ -12,7 +12,8 @@ import { requireNumbers } from '../../data/require-numbers.ts'
 import { firstNamed, textColumnOf, usualTextColumn } from '../../data/text-column.ts'
 import type { Block, ColumnInputs, NumberInputs, SeriesInputs, TextInputs, ValueBlock } from './answerer.ts'
 import { basename } from 'node:path'
-import { isMessages, promptText } from '../../data/conversation.ts'
+import { isMessages } from '../../data/conversation.ts'
+import { promptOfRecord, promptText } from '../../data/prompt-text.ts'
 import { pairText } from '../pretrained/text-rows.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -93,7 +94,7 @@ function numberOfCell(cell: unknown): unknown {
  * @param isChosen - Read no other column, even if the rows lack this one
  */
 export function readTexts(
-  { column, secondColumn, isPrompt }: Omit<TextInputs, 'kind'>,
+  { column, secondColumn, isPrompt, learned }: Omit<TextInputs, 'kind'>,
   rows: readonly unknown[],
   notes: ReadingNotes,
   isChosen = false,
@@ -112,10 +113,10 @@ export function readTexts(
   }
   notes.checked(rows.length)
   const values = rows.map((given, row) => {
-    if (isPrompt && isMessages(given)) return promptText(given, undefined, undefined, row)
+    if (isPrompt && isMessages(given)) return promptText(given, undefined, {}, row)
     const cell = (typeof given === 'object' && given !== null ? cellOf(given) : given) ?? ''
     if (isPrompt && isRecord(given) && (typeof cell === 'string' || Array.isArray(cell)))
-      return promptText(cell, keyIn(given), given['tools'], row)
+      return promptOfRecord(given, other ?? keyIn(given) ?? wanted, learned, row)
     if (typeof cell !== 'object' && typeof cell !== 'function') return String(cell)
     const got = `${shown(cell)} in row ${row}`
     throw new DataError(faultText('predict: the texts cannot be read', 'a text', got, 'give one text for each row'), { row })

@@ -1,4 +1,5 @@
 /** The metadata that tutti adds to an ONNX file. Other programs run the graph; tutti uses the metadata to continue training. */
+import type { SideColumns } from '../../data/prompt-text.ts'
 import type { Origin } from '../../data/origin.ts'
 import type { ImageResize } from '../../data/image-resize.ts'
 import type { ColumnInfo } from '../../data/preprocessing/table.ts'
@@ -70,7 +71,7 @@ export interface TableJSON {
 export type { Origin }
 
 /** How texts become the tokens of a model. */
-export interface TextJSON {
+export interface TextJSON extends SideColumns {
   /** The content of a `tokenizer.json` of Hugging Face. */
   readonly tokenizer: string
   /** The token that fills a row after its text. The model ignores it, so a row may also be shorter than the model's input. */
@@ -98,10 +99,23 @@ export interface TextJSON {
   /** Whether a plain text is a prompt to answer, instead of a text to continue. With `chat`, it becomes a message of the user. */
   readonly answers?: boolean
   readonly chat?: ChatJSON
+  readonly generation?: GenerationJSON
   /** Set if an encoder reads the prompt. `start` is the first token of the decoder, and `tokenizer` that of the prompt if it differs. */
   readonly source?: { readonly start: number; readonly tokenizer?: string }
   /** Whether the model generates without a key-value cache. */
   readonly isUncached?: boolean
+}
+
+/** The model's own defaults for the options of generation. */
+export interface GenerationJSON {
+  /** Whether it draws its tokens at random, also for an answer. */
+  readonly draws?: boolean
+  readonly temperature?: number
+  readonly topK?: number
+  readonly topP?: number
+  readonly repetitionPenalty?: number
+  /** The tokens that it never writes. */
+  readonly suppressed?: readonly number[]
 }
 
 /** A chat template of Hugging Face. */

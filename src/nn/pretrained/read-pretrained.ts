@@ -12,6 +12,7 @@ import { headWarning } from './head-warning.ts'
 import { type ModelFolder, openModelFolder } from './hub/model-folder.ts'
 import { basicFolder } from './basic-folder.ts'
 import { readSettings, type Settings, useArrays, useOnnx } from './settings.ts'
+import { readGeneration } from './read-generation.ts'
 import { warnOfUnusedSettings } from './unused-settings.ts'
 import { Weights } from './weights.ts'
 
@@ -74,9 +75,12 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
     built.model.parameters.map((spec) => [spec.name, weights ? weights.keep(built.valuesOf(spec)) : built.valuesOf(spec)]),
   )
   if (weights) warnOfOwnClass(config, built)
+  const { text } = built.table
+  const generation = text?.end === undefined ? undefined : await readGeneration(folder)
+  const table = { ...built.table, ...(generation && { text: { ...text!, generation } }), origin }
   warnOfUnusedSettings(folder)
   const warning = weights && !config.ownClass() ? headWarning(origin.name, weights, built) : undefined
-  return { model: built.model, values, table: { ...built.table, origin }, folder, config, type, names: built.names, warning }
+  return { model: built.model, values, table, folder, config, type, names: built.names, warning }
 }
 
 /** A single ONNX file has no tokenizer, so it does not help a model that writes text. */

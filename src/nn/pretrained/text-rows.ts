@@ -9,7 +9,8 @@ import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { tokenizerOf } from './tokenizer.ts'
 import { chosenColumn, sampleRows, textColumnOf, usualTextColumn } from '../../data/text-column.ts'
 import { objectIn } from '../../base/files/object-in.ts'
-import { isConversation, isMessages, promptText } from '../../data/conversation.ts'
+import { chatColumns, isConversation, isMessages } from '../../data/conversation.ts'
+import { promptOfRecord, promptText, sideCells, sideColumns } from '../../data/prompt-text.ts'
 
 /** The texts of some rows. A missing text is empty. */
 export interface Texts {
@@ -48,19 +49,29 @@ export function textsOf(rows: unknown, column: string | undefined): Texts {
 }
 
 /** Like {@link textsOf}, for a language model. A conversation becomes its JSON. */
-export function promptsOf(given: unknown, { column }: TextJSON): readonly string[] {
+export function promptsOf(given: unknown, text: TextJSON): readonly string[] {
   const rows = isConversation(given) ? [given] : given
-  const usual = (names: readonly string[] = []): string | undefined => usualTextColumn(names, column, true)
-  const hasPrompts = (names: readonly string[] = []): boolean => names.includes('messages') || names.includes('prompt')
+  const usual = (names: readonly string[]): string => usualTextColumn(names, text.column, true)!
+  const hasPrompts = (names: readonly string[] = []): boolean =>
+    ['prompt', 'instruction', ...chatColumns].some((name) => names.includes(name!))
   if (isDataset(rows) && hasPrompts(rows.featureNames)) {
-    const tools = rows.featureNames!.includes('tools') ? textsOf(rows, 'tools').texts : []
-    return textsOf(rows, usual(rows.featureNames)).texts.map((cell, row) => promptText(cell, undefined, tools[row], row))
+    const [names, columns] = [rows.featureNames!, new Map<string, readonly string[]>()]
+    const cellsOf = (name: string) => (names.includes(name) ? columns.getOrInsertComputed(name, () => textsOf(rows, name).texts) : [])
+    const sides = sideColumns(usual(names), names, text)
+    return cellsOf(usual(names)).map((cell, row) =>
+      promptText(
+        cell,
+        undefined,
+        sideCells(sides, (name) => cellsOf(name)[row]),
+        row,
+      ),
+    )
   }
   const hasPrompt = (row: unknown): boolean => isMessages(row) || (kinds.object.fits(row) && hasPrompts(Object.keys(row as object)))
-  if (!Array.isArray(rows) || !rows.some(hasPrompt)) return textsOf(rows, column).texts
+  if (!Array.isArray(rows) || !rows.some(hasPrompt)) return textsOf(rows, text.column).texts
   return rows.map((each, row) => {
     const name = kinds.object.fits(each) ? usual(Object.keys(each)) : undefined
-    return name === undefined ? promptText(each, name, undefined, row) : promptText(each[name], name, each.tools, row)
+    return name === undefined ? promptText(each, name, {}, row) : promptOfRecord(each, name, text, row)
   })
 }
 

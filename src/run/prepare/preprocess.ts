@@ -77,7 +77,7 @@ function prepareSpec({ prepare, model: given, data: rowsAsGiven, validation: sco
     const { model } = given as TrainedModel
     // The target of a language model may be its answers, which differ between the sets.
     const sets = predictsTokens(model) ? { data: raw, ...(validation && { validation }) } : scoredAlike({ data: raw, validation })
-    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, rules.findsAnswers)
+    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, sets, rules)
     const { classes } = tokens.data
     const defaults =
       predictsTokens(model) &&

@@ -1,4 +1,7 @@
 /** Prepares a training run on texts: the rows become tokens, and the model is shortened to the longest text. */
+import { faultText, listed } from '../../base/text/fault-text.ts'
+import type { RowRules } from '../../data/row-rules.ts'
+import { sampleRows } from '../../data/text-column.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
 import { takeOf } from '../../data/rows/take.ts'
@@ -23,16 +26,15 @@ type Sets = Pick<PreparedSpec, 'data' | 'validation'>
 
 /**
  * A language model learns the answers if the rows have some, and otherwise every next token. Any other target of the rows is ignored.
- * @param findsAnswers - False reads prompts and chats as running text
  * @returns the model and the datasets for the workers, and `text` with the columns that were read
  */
 export function tokenise(
   given: TrainedModel,
   known: TextJSON,
   { data, validation }: Sets,
-  findsAnswers: boolean,
+  rules: RowRules,
 ): Sets & { model: TrainedModel; text: TextJSON } {
-  const { text, read } = readerFor(given.model, known, data, findsAnswers)
+  const { text, read } = readerFor(given.model, known, data, rules)
   const [ofData = [], ofTest = [], ofValidation = []] = [data, data.test, validation].map((rows) => rows && read(rows))
   const longest = [ofData, ofTest, ofValidation].flat().reduce((length, { input }) => Math.max(length, input.length), 0)
   const isFixed = text.source !== undefined || !canShorten(given.model)
@@ -74,7 +76,7 @@ interface Reader {
 }
 
 /** Chooses the columns by the training rows. @throws {ConfigError} if they have nothing that the model can learn */
-function readerFor(model: Model, known: TextJSON, data: Dataset, findsAnswers: boolean): Reader {
+function readerFor(model: Model, known: TextJSON, data: Dataset, { findsAnswers, isLenient }: RowRules): Reader {
   const isLanguageModel = predictsTokens(model)
   const columns = isLanguageModel && findsAnswers ? columnsOfExamples(data, known) : undefined
   if (columns) {
@@ -85,11 +87,25 @@ function readerFor(model: Model, known: TextJSON, data: Dataset, findsAnswers: b
     throw new ConfigError(`train: ${model.name} learns only pairs of texts — expected the columns prompt and completion (rename them)`)
   if (!isLanguageModel && data.target === undefined)
     throw new ConfigError(`train: ${data.name} has no target — expected a label or a value for every text (name its column with target)`)
+  if (isLanguageModel && !isLenient && known.column === undefined) requireOneText(data)
   const { column } = textsOf(data, known.column)
   const text = continuingText(known, column)
   const textsIn = (rows: Dataset): readonly string[] => inputTexts(rows, text)
   if (isLanguageModel) return { text, read: (rows) => runningRows(model, text, textsIn(rows)) }
   return { text, read: (rows) => tokensOf(textsIn(rows), text, stepsOf(model)).map((input) => ({ input, target: [] })) }
+}
+
+/** Learning the longest of several texts would teach a model the prompts without their answers, or the rejected answers. */
+function requireOneText(data: Dataset): void {
+  const names = data.featureNames ?? []
+  const hasSentences = (at: number): boolean =>
+    data.categories?.[at]?.slice(0, sampleRows).some((text) => /\S\s+\S+\s+\S/.test(text)) === true
+  const texts = names.filter((name, at) => hasSentences(at) || name === 'chosen' || name === 'rejected')
+  if (texts.length < 2 || names.includes('text')) return
+  const fix = `for pairs, add --text ${texts[0]} --target ${texts[1]} --task text; for running text, name one column with --text`
+  throw new ConfigError(
+    faultText(`train: ${data.name} has several columns of text`, 'prompt and completion, or messages', listed(texts), fix),
+  )
 }
 
 type Labels = Pick<Dataset, 'name' | 'target' | 'targetName' | 'classes'>

@@ -1,6 +1,7 @@
 /** Chooses the columns that a model of texts reads at the sites. */
 import { ConfigError } from '../../base/errors.ts'
 import { listed } from '../../base/text/fault-text.ts'
+import { sideColumns } from '../../data/prompt-text.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { chooseColumns, type NamedColumns } from '../../nn/pretrained/chat/choose-columns.ts'
 import { answeringText, continuingText } from '../../nn/pretrained/chat/find-examples.ts'
@@ -21,6 +22,9 @@ export function languageColumns({ selection, chats }: SiteTable, given: TrainedM
   const isRequired = named.isRequired === true || named.target !== undefined || known.source !== undefined
   const isChat = (name: string): boolean => chats.includes(name)
   const found = chooseColumns(names, { ...named, isRequired }, known, isChat)
+  const [side] = Object.values(sideColumns(found?.column, names, known)).filter((name) => name !== found?.answerColumn)
+  if (found && side)
+    throw new ConfigError(`sites: a prompt has only one column — got ${found.column} and ${side} (join them, or ignore ${side})`)
   const text = found
     ? answeringText(known, found, Object.values(found).some(isChat))
     : continuingText(known, textColumn(columns, named.text ?? known.column))

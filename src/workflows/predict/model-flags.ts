@@ -19,12 +19,14 @@ export interface TextFlags {
   readonly tokens?: number
   readonly temperature?: number
   readonly topK?: number
+  readonly topP?: number
+  readonly repetitionPenalty?: number
   readonly seed?: number
   readonly template?: boolean
 }
 
 /** The flags that apply only to a model that generates text. */
-export const generationFlags = ['tokens', 'temperature', 'topK', 'seed', 'template'] as const
+export const generationFlags = ['tokens', 'temperature', 'topK', 'topP', 'repetitionPenalty', 'seed', 'template'] as const
 
 /** The names of all {@link TextFlags}. */
 export const textFlags = ['text', 'input', 'maxTokens', ...generationFlags] as const
@@ -61,11 +63,21 @@ export async function openWithFlags(from: string, flags: ModelFlags, output: Rep
 }
 
 export function answerOptionsOf(opened: Opened, flags: ModelFlags, signal?: AbortSignal): AnswerOptions {
-  const { tokens, temperature, topK, seed, template, maxTokens, horizon, level, minScore } = flags
+  const { tokens, temperature, topK, topP, repetitionPenalty, seed, template, maxTokens, horizon, level, minScore } = flags
   // These models are too large for the usual batch.
   const isLarge = isPretrainedNetwork(opened) || opened.answerer.task === 'texts' || opened.answerer.inputs.kind === 'files'
   const batchSize = (isLarge || flags.device === 'gpu') && !flags.typed.includes('batchSize') ? undefined : flags.batchSize
-  const generation = opened.answerer.task === 'texts' && { tokens, temperature, topK, seed, template, maxTokens, signal }
+  const generation = opened.answerer.task === 'texts' && {
+    tokens,
+    temperature,
+    topK,
+    topP,
+    repetitionPenalty,
+    seed,
+    template,
+    maxTokens,
+    signal,
+  }
   return {
     network: present({ batchSize, ...deviceOf(flags), ...generation }),
     forecast: { horizon, level },

@@ -14,7 +14,8 @@ import { columnIndex } from '../../data/readers/table-columns.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
 import { firstNamed } from '../../data/text-column.ts'
-import { conversationIn, isAnswer, isChatCell, promptText, unreadableMessages } from '../../data/conversation.ts'
+import { conversationIn, isAnswer, isChatCell, unreadableMessages } from '../../data/conversation.ts'
+import { promptOfRecord, type SideColumns, sideColumns } from '../../data/prompt-text.ts'
 import { inWhole } from '../../nn/inference/read-rows.ts'
 import type { TextJSON } from '../../nn/onnx/metadata.ts'
 import { chooseColumns } from '../../nn/pretrained/chat/choose-columns.ts'
@@ -30,6 +31,8 @@ export interface ExampleReading extends FileReading {
   /** Whether a file without answers is an error. */
   readonly isRequired: boolean
   readonly ignore?: readonly (string | number)[] | undefined
+  /** Whether a prompt has only its own column (default: false). */
+  readonly isLenient?: boolean
   /** Read only the first rows. */
   readonly rows?: number | undefined
   readonly note: (line: string) => void
@@ -44,7 +47,7 @@ export interface ExampleReading extends FileReading {
  */
 export async function readExamples(
   path: string,
-  trained: Pick<TextJSON, 'column' | 'answerColumn'>,
+  trained: Pick<TextJSON, 'column' | 'answerColumn'> & SideColumns,
   reading: ExampleReading,
 ): Promise<{ readonly rows: Dataset; readonly columns: ExampleColumns } | undefined> {
   const { isRequired, ignore = [], rows: most = Number.POSITIVE_INFINITY, note, notes } = reading
@@ -57,11 +60,17 @@ export async function readExamples(
   const [column, answerColumn] = [trained.column, trained.answerColumn].map((name) => name && (firstNamed(all, [name]) ?? name))
   const known = present({ column, answerColumn })
 
+  function columnsOf(first: Fields): ExampleColumns | undefined {
+    const found = chooseColumns(all, reading, known, (name) => isChatCell(textOf(first[name]), name))
+    const others = reading.isLenient ? [] : names.filter((name) => name !== found?.answerColumn)
+    return found && { ...found, ...sideColumns(found.column, others, { ...trained, column }) }
+  }
+
   let columns: ExampleColumns | undefined
   const cells: string[][] = []
   let row = 0
   for await (const record of cellRecords(path, options, { needed: names, known: Object.values(known) })) {
-    columns ??= chooseColumns(all, reading, known, (name) => isChatCell(textOf(record[name]), name))
+    columns ??= columnsOf(record)
     if (!columns || (!isRequired && Object.values(columns).some((name) => ignored.includes(name)))) return undefined
     notes?.checked(1)
     if (record[columns.column] === undefined) notes?.lacks(columns.column, undefined)
@@ -97,8 +106,9 @@ const tableFormats = ['csv', 'tsv', 'xlsx', 'json', 'parquet', 'arrow']
 export const cellText = (cell: unknown): string => (Number.isNaN(cell) ? '' : textOf(cell))
 
 /** The rows are checked here, because they have other numbers once some are held out. */
-function hasAnswer(record: Fields, { column, answerColumn }: ExampleColumns, row: number): boolean {
-  const prompt = promptText(record[column], column, record['tools'], row)
+function hasAnswer(record: Fields, columns: ExampleColumns, row: number): boolean {
+  const { column, answerColumn } = columns
+  const prompt = promptOfRecord(record, column, columns, row)
   if (answerColumn !== undefined) return cellText(record[answerColumn]).trim() !== ''
   if (prompt === '') return false
   const messages = conversationIn(prompt, row)?.messages

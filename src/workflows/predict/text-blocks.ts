@@ -20,6 +20,8 @@ import { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 import { cellRecords } from '../../data/tables/cell-records.ts'
 import { textOf } from '../../data/tables/columns.ts'
+import { chatColumns } from '../../data/conversation.ts'
+import { sideColumns } from '../../data/prompt-text.ts'
 import { askedTextColumns, promptColumns, usualTextColumn } from '../../data/text-column.ts'
 
 /** How the texts of a file are found and grouped. */
@@ -95,7 +97,8 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
       ))
         for (const each of values) yield { text: each }
     }
-  if (secondColumn !== undefined || reading.isExact || (reading.isPrompt && name === 'messages'))
+  const needsRecords = chatColumns.includes(name) || Object.keys(sideColumns(name, names, reading.learned)).length > 0
+  if (secondColumn !== undefined || reading.isExact || (reading.isPrompt && needsRecords))
     return async function* (context, notes = new RowNotes()) {
       let row = 0
       for await (const record of cellRecords(path, options, context)) {

@@ -52,7 +52,16 @@ async function readPairs(known: TextJSON | undefined, settings: OwnSettings, out
   const { data = '', text, target, ignore, rows, sheet, headerRow, encoding } = settings
   const path = await pathOfTable(data, settings, output)
   const found = await readExamples(path, known ?? {}, {
-    ...present({ text: text && String(text), target, ignore: ignore?.flat(), rows, sheet, headerRow, encoding }),
+    ...present({
+      text: text && String(text),
+      target,
+      ignore: ignore?.flat(),
+      rows,
+      sheet,
+      headerRow,
+      encoding,
+      isLenient: settings.rowRules?.isLenient,
+    }),
     isRequired: isTextTask(settings) || known?.source !== undefined || (settings.template === false && target !== undefined),
     note: (line) => output.note(line),
   })

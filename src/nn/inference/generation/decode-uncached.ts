@@ -5,7 +5,7 @@
  */
 import { joined } from '../../../data/rows/row-numbers.ts'
 import type { Predictor } from '../../predictor.ts'
-import { sampleToken } from './sample-token.ts'
+import { greedy, sampleToken } from './sample-token.ts'
 
 export interface Decoding {
   /** The number of tokens in the input of the model. Its output belongs to the last of them. */
@@ -45,7 +45,7 @@ export async function decodeUncached(predictor: Predictor, prompts: readonly Arr
         text.tokens[text.length] = token
       }
       for (let place = text.length; place < Math.min(width, text.length + guessedTokens); place++)
-        text.tokens[place] = Math.max(0, sampleToken(logitsFor(place), 0, 1, 0))
+        text.tokens[place] = Math.max(0, sampleToken(logitsFor(place), greedy, 0))
       return true
     })
     await decoding.onPass()

@@ -3,8 +3,10 @@ import { Listeners } from '../../../base/callbacks.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { DataError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
 import { warnOnce } from '../../../base/warn.ts'
 import { deviceOf } from '../../device-choice.ts'
+import type { TextJSON } from '../../onnx/metadata.ts'
 import { outputNamed } from '../../graph/graph.ts'
 import { type Predictions, type PredictorOptions, predictorOptions } from '../../predictor.ts'
 import { requireOptions } from '../../../base/option-checks.ts'
@@ -19,7 +21,7 @@ import { type Decoding, decodeUncached } from './decode-uncached.ts'
 import { type CachedDecoder, Decoder } from './decoder.ts'
 import { type GenerationOptions, generationOptions } from './generation-options.ts'
 import { readPrompts } from './read-prompts.ts'
-import { sampleToken } from './sample-token.ts'
+import { type Drawing, penalise, sampleToken } from './sample-token.ts'
 import { predictorFor } from './score-tokens.ts'
 
 /** The number of texts in the key-value cache. */
@@ -40,8 +42,10 @@ export async function generate(
   const [{ model }, text] = [trained, trained.table.text!]
   const given = promptsOf(rows, text)
   requireOptions('predict', options, { ...generationOptions, ...predictorOptions })
-  const isGreedy = text.answers && (options.topK ?? options.seed) === undefined
-  const { temperature = isGreedy ? 0 : 0.8, topK = 40, seed = 1, intraOpThreads = 1, device = 'cpu', signal, onText } = options
+  const drawing = drawingOf(text, options)
+  const { temperature, topK } = drawing
+  const { repetitionPenalty = 1, suppressed = [] } = { ...text.generation, ...present(options) }
+  const { seed = 1, intraOpThreads = 1, device = 'cpu', signal, onText } = options
   throwIfAborted(signal)
   const tokenizer = tokenizerOf(text)
   const { prompts, tokens, capacity } = await readPrompts(model, text, given, options)
@@ -53,17 +57,22 @@ export async function generate(
     ends: endTokens(text, prompt.isChat),
     stream: hashOf(prompt.tokens),
     made: [] as number[],
+    // An encoder reads its own prompt, which transformers does not penalise.
+    seen: repetitionPenalty === 1 ? undefined : new Set(text.source ? [text.source.start] : prompt.tokens),
   }))
   const listeners = new Listeners()
   const tell = onText && listeners.watch(onText)
 
   function next(row: number, logits: Float32Array, ids?: Int32Array): number | undefined {
-    const { tokens: prompt, isChat, ends, stream, made } = states[row]!
-    const drawn = sampleToken(logits, temperature, topK, u(seed, 0, stream, made.length))
+    const { tokens: prompt, isChat, ends, stream, made, seen } = states[row]!
+    if (seen) penalise(logits, seen, repetitionPenalty)
+    for (const token of suppressed) logits[token] = Number.NEGATIVE_INFINITY
+    const drawn = sampleToken(logits, drawing, u(seed, 0, stream, made.length))
     if (drawn < 0) throw notFinite(model.name)
     const token = ids?.[drawn] ?? drawn
     const hasEnded = ends.includes(token)
     if (!hasEnded) made.push(token)
+    seen?.add(token)
     const isOver = hasEnded || made.length === tokens || prompt.length + made.length > capacity
     if (isOver || onText) {
       const decoded = isChat || text.source ? tokenizer.decode(made) : tokenizer.decodeAfterText(made)
@@ -95,7 +104,9 @@ export async function generate(
     const { DeviceDecoder } = await import('./device-decoder.ts')
     // Each number of slots needs its own programs.
     const slots = batchSize === 1 ? 1 : (options.batchSize ?? usualSlots)
-    using decoder = await DeviceDecoder.open(trained, { slots, capacity, topK: temperature === 0 ? 1 : topK }, options.precision)
+    // Changing the scores needs all of them, and each is then at the place of its token.
+    const needed = repetitionPenalty !== 1 || suppressed.length > 0 ? Number.POSITIVE_INFINITY : temperature === 0 ? 1 : topK
+    using decoder = await DeviceDecoder.open(trained, { slots, capacity, topK: needed }, options.precision)
     await decodeCached(decoder, starts, { batchSize, next, onPass })
   } else if (hasCache) {
     const vocabulary = outputNamed(model.graph, 'output').shape[1] as number
@@ -109,6 +120,13 @@ export async function generate(
     await decodeUncached(predictor, starts, { width, padding: text.padding, batchSize, next, onPass })
   }
   return { shape: [prompts.length, tokens], values, texts }
+}
+
+/** The options come first, then the settings of the model, and then those of tutti. */
+function drawingOf({ answers, generation = {} }: TextJSON, options: GenerationOptions): Drawing {
+  const isGreedy = answers && !generation.draws && (options.topK ?? options.topP ?? options.seed) === undefined
+  const { temperature = isGreedy ? 0 : 0.8, topK = 40, topP = 1 } = { ...generation, ...present(options) }
+  return { temperature, topK, topP }
 }
 
 const atLastPosition = 'at the last position of the model (if it repeats itself, train it longer)'

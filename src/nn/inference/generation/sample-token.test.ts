@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { sampleToken } from './sample-token.ts'
+import { greedy, sampleToken } from './sample-token.ts'
 
 /** How often each token is drawn for 1000 evenly spaced random numbers. */
-function counts(logits: Float32Array, temperature: number, topK: number): number[] {
+function counts(logits: Float32Array, temperature: number, topK: number, topP = 1): number[] {
   const found = Array.from(logits, () => 0)
-  for (let i = 0; i < 1000; i++) found[sampleToken(logits, temperature, topK, (i + 0.5) / 1000)]!++
+  for (let i = 0; i < 1000; i++) found[sampleToken(logits, { temperature, topK, topP }, (i + 0.5) / 1000)]!++
   return found
 }
 
@@ -24,6 +24,12 @@ it.each([1, 2, 7, 49, 50, 99])('draws only the %i most likely tokens', (topK) =>
   }
 })
 
+it('draws only the most likely tokens that reach topP, within topK', () => {
+  expect(counts(logits, 1, 40, 0.6)).toEqual([0, 571, 0, 429])
+  expect(counts(logits, 1, 40, 0.75)).toEqual([0, 444, 223, 333])
+  expect(counts(logits, 1, 2, 0.55)).toEqual([0, 1000, 0, 0])
+})
+
 it('finds scores that are not finite', () => {
-  for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) expect(sampleToken(Float32Array.of(1, bad), 0, 1, 0.5)).toBe(-1)
+  for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) expect(sampleToken(Float32Array.of(1, bad), greedy, 0.5)).toBe(-1)
 })

@@ -38,7 +38,6 @@ export const gpt2: Architecture = async (source) => {
   const isToken = (id: unknown): boolean => Number.isInteger(id) && (id as number) >= 0 && (id as number) < vocabulary
   const end = config.get<number>('eos_token_id', { expected: `a token from 0 to ${vocabulary - 1}`, fits: isToken }, 50_256)
   const text = { ...(await readTokenizer(source, end)), end }
-  // The options of `predict` decide how texts are generated, so all other values of this file cause a warning.
   const generation = await readSettings(folder, 'generation_config.json')
   if (String(generation?.json['eos_token_id']) === String(end)) generation?.skip(['eos_token_id'])
   const epsilon = config.number('layer_norm_epsilon', 1e-5)

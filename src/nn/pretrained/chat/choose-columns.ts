@@ -27,6 +27,8 @@ export function chooseColumns(
     const place = names.includes(column) ? column : column === 'first' ? 0 : column === 'last' ? -1 : column
     return names[columnIndex(flag, place, names.length, names)]!
   }
+  const usualPair = exampleColumns(names, {}, () => false)
+  if (text === undefined && target !== undefined && target === usualPair?.answerColumn && known.column === undefined) return usualPair
   const usualAnswer = [known.answerColumn, 'completion'].find((name) => names.includes(name!))
   if (target === undefined) {
     if (!isRequired && text !== undefined && !names.includes(text)) return undefined

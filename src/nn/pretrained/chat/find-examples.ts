@@ -1,6 +1,7 @@
 /** Finds the prompts and the answers among the columns of a table. */
-import { isChatCell, promptText } from '../../../data/conversation.ts'
+import { chatColumns, isChatCell } from '../../../data/conversation.ts'
 import type { Dataset } from '../../../data/dataset.ts'
+import { promptText, type SideColumns, sideColumns } from '../../../data/prompt-text.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
 import { textsOf } from '../text-rows.ts'
 import { chatOf } from './chat-template.ts'
@@ -9,10 +10,17 @@ import { generates } from '../../inference/generation/generates.ts'
 import { areLabels, mayBeLabels } from './are-labels.ts'
 
 /** Without `answerColumn`, the column has whole conversations. */
-export interface ExampleColumns {
+export interface ExampleColumns extends SideColumns {
   readonly column: string
   readonly answerColumn?: string
 }
+
+/** The names of the common tools: those of OpenAI, Alpaca and Dolly. */
+const usualPairs: readonly Required<Pick<ExampleColumns, 'column' | 'answerColumn'>>[] = [
+  { column: 'prompt', answerColumn: 'completion' },
+  { column: 'instruction', answerColumn: 'output' },
+  { column: 'instruction', answerColumn: 'response' },
+]
 
 /**
  * The columns that a model has learned from, or else those with the usual names.
@@ -28,15 +36,16 @@ export function exampleColumns(
   if (has(column) && has(answerColumn)) return { column, answerColumn }
   if (has(column) && answerColumn === undefined) return isChat(column) ? { column } : undefined
   const others = names.filter((name) => name !== 'tools')
-  const usual = others.length === 1 ? others[0] : 'messages'
+  const usual = others.length === 1 ? others[0] : chatColumns.find(has)
   if (has(usual) && isChat(usual)) return { column: usual }
-  return has('prompt') && has('completion') ? { column: 'prompt', answerColumn: 'completion' } : undefined
+  return usualPairs.find((pair) => has(pair.column) && has(pair.answerColumn))
 }
 
 /** {@link exampleColumns} of a dataset. Its target counts as a column, because readers take the last one for it. */
 export function columnsOfExamples(rows: Dataset, text: TextJSON): ExampleColumns | undefined {
   const names = [...(rows.featureNames ?? []), ...(rows.targetName === undefined ? [] : [rows.targetName])]
-  return exampleColumns(names, text, (name) => isChatCell(columnTexts(rows, name)[0] ?? '', name))
+  const found = exampleColumns(names, text, (name) => isChatCell(columnTexts(rows, name)[0] ?? '', name))
+  return found && { ...found, ...sideColumns(found.column, names, text) }
 }
 
 /** Whether the model writes text, and the rows have answers and no other target. */
@@ -57,18 +66,24 @@ function columnTexts(rows: Dataset, name: string): readonly string[] {
   return Array.from(target.values, (value) => (classes ? (classes[value] ?? '') : numberText(value)))
 }
 
-export function examplesOf(rows: Dataset, { column, answerColumn }: ExampleColumns): Example[] {
-  const answers = answerColumn === undefined ? undefined : columnTexts(rows, answerColumn)
-  const tools = rows.featureNames?.includes('tools') ? columnTexts(rows, 'tools') : undefined
-  return examplesIn(column, { prompts: columnTexts(rows, column), answers, tools })
+export function examplesOf(rows: Dataset, { column, answerColumn, inputColumn, systemColumn }: ExampleColumns): Example[] {
+  const toolsColumn = rows.featureNames?.find((name) => name === 'tools')
+  const [prompts, answers, tools, inputs, systems] = [column, answerColumn, toolsColumn, inputColumn, systemColumn].map((name) =>
+    name === undefined ? undefined : columnTexts(rows, name),
+  )
+  return examplesIn(column, { prompts, answers, tools, inputs, systems })
 }
 
 /** The cells of each column that a language model learns from. */
-export type ExampleCells = Partial<Record<'prompts' | 'answers' | 'tools', readonly string[] | undefined>>
+export type ExampleCells = Partial<Record<'prompts' | 'answers' | 'tools' | 'inputs' | 'systems', readonly string[] | undefined>>
 
 /** @param column - The name of the column of prompts */
-export const examplesIn = (column: string, { prompts = [], answers, tools }: ExampleCells): Example[] =>
-  prompts.map((cell, row) => ({ prompt: promptText(cell, column, tools?.[row], row), answer: answers?.[row] }))
+export function examplesIn(column: string, { prompts = [], answers, tools, inputs, systems }: ExampleCells): Example[] {
+  return prompts.map((cell, row) => {
+    const side = { tools: tools?.[row], input: inputs?.[row], system: systems?.[row] }
+    return { prompt: promptText(cell, column, side, row), answer: answers?.[row] }
+  })
+}
 
 /** The settings of a model that learns from these columns. @param isChat - Whether they have messages, which need a template */
 export function answeringText(text: TextJSON, columns: ExampleColumns, isChat = false): TextJSON {
@@ -76,6 +91,7 @@ export function answeringText(text: TextJSON, columns: ExampleColumns, isChat = 
 }
 
 /** The settings of a model that learns running text. */
-export function continuingText({ answers: _, answerColumn: __, ...text }: TextJSON, column: string | undefined): TextJSON {
+export function continuingText(given: TextJSON, column: string | undefined): TextJSON {
+  const { answers: _answers, answerColumn: _answer, inputColumn: _input, systemColumn: _system, ...text } = given
   return { ...text, ...(column !== undefined && { column }) }
 }
