@@ -65,3 +65,12 @@ it('leaves out the rows with a missing node, and keeps NA among names', async ()
   expect(await read('borders.csv', 'from,to\nNA,ZA\nIS,NULL\n')).toBe('NA/ZA')
   expect(await read('words.csv', 'from,to\nNULL,void\nnil,none\n', { missingValues: ['none'] })).toBe('NULL/void')
 })
+
+it('keeps users apart from films with the same numbers, and asks if the header does not tell', async () => {
+  const rows = Array.from({ length: 60 }, (_, at) => `${1 + (at % 12)},${60 - at}`).join('\n')
+  const nodesOf = async (text: string, options = {}) => new Set((await read('ratings.csv', text, options)).split('/')).size
+  expect([await nodesOf(`userId,movieId\n${rows}`), await nodesOf(rows, { sides: 2 })]).toEqual([72, 72])
+  expect([await nodesOf(`source,target\n${rows}`), await nodesOf(`userId,movieId\n${rows}`, { sides: 1 })]).toEqual([60, 60])
+  await expect(nodesOf(rows)).rejects.toThrow('add --sides 2')
+  expect(await nodesOf('user_id,friend_id\n1,2\n2,3\n')).toBe(3)
+})

@@ -6,6 +6,7 @@ import { kinds, requireKind, requireOptions, shown } from '../../base/option-che
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { Graph, hasTwoSides } from '../../data/graphs/graph.ts'
 import { nodeName } from '../../data/graphs/read-nodes.ts'
+import { sidedName } from '../../data/graphs/sides.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
 import { type Answerer, answerer, type Block } from '../../nn/inference/answerer.ts'
 import { predictRowsOf } from '../../nn/inference/predict-rows.ts'
@@ -22,13 +23,15 @@ export class LinkPredictor {
   readonly keeps = 'the nodes and the edges'
   /** The names of the two nodes in a row. */
   readonly columns: readonly string[]
-  /** The name of each node. */
+  /** The name of each node. With `sides: 2`, it begins with the name of its column. */
   readonly nodes: readonly string[]
   /** It has one more node without edges, which stands for all unknown ones. @internal */
   readonly graph: Graph
   readonly #classifier: Pipeline
   readonly #numbers: ReadonlyMap<string, number>
   readonly #hasTwoSides: boolean
+  /** The start of the names in each column. Both are empty unless the columns have different kinds of nodes. */
+  readonly #prefixes: readonly string[]
   readonly #answerer: Answerer
 
   /** @internal */
@@ -39,6 +42,8 @@ export class LinkPredictor {
     this.#classifier = classifier
     this.#numbers = new Map(nodes.map((name, node) => [name, node]))
     this.#hasTwoSides = hasTwoSides(this.graph)
+    const prefixes = columns.map((column) => sidedName(column, ''))
+    this.#prefixes = nodes[0]?.startsWith(prefixes[0]) ? prefixes : ['', '']
     this.#answerer = {
       name: 'LinkPredictor',
       inputs: { kind: 'texts', column: columns[0], secondColumn: columns[1] },
@@ -87,7 +92,13 @@ export class LinkPredictor {
 
   /** @internal */
   candidatesOf(name: string): string[] {
-    return nearbyNodes(this.graph, this.#numberOf(name), this.#hasTwoSides).map((node) => this.nodes[node])
+    return nearbyNodes(this.graph, this.#numberOf(name), this.#hasTwoSides).map((node) => this.nodes[node].slice(this.#prefixes[1].length))
+  }
+
+  /** The name in {@link nodes} for a name in the first or the second column. @internal */
+  fullName(name: string, side: number): string {
+    const [own, prefix] = [nodeName(name), this.#prefixes[side]]
+    return own.startsWith(prefix) ? own : prefix + own
   }
 
   /** Saves the classifier and the graph. @throws {ConfigError} for an ONNX file */
@@ -114,19 +125,19 @@ export class LinkPredictor {
     return this.close()
   }
 
-  #numberOf(name: string): number {
-    return this.#numbers.get(nodeName(name)) ?? this.nodes.length
+  #numberOf(name: string, side = 0): number {
+    return this.#numbers.get(this.fullName(name, side)) ?? this.nodes.length
   }
 
   async #answer(block: Block, notes: RowNotes): Promise<Answers> {
     const names = namesIn(block)
     const row = names.indexOf('') >> 1
     if (row >= 0) throw new DataError(`predict: row ${row} lacks a node — expected ${this.columns.join(' and ')}`, { row })
-    const pairs = Int32Array.from(names, (name) => this.#numberOf(name))
+    const pairs = Int32Array.from(names, (name, at) => this.#numberOf(name, at % 2))
     if (pairs.includes(this.nodes.length)) notes.say('some nodes are not in the graph, so their scores say little')
     const scores = await linkScores(this.#classifier, pairTable('pairs', pairFeatures(this.graph, pairs)))
     const values = scores.map((score, at) => {
-      if (names[2 * at] === names[2 * at + 1]) return 0
+      if (this.fullName(names[2 * at], 0) === this.fullName(names[2 * at + 1], 1)) return 0
       if (!this.graph.has(pairs[2 * at], pairs[2 * at + 1])) return score
       notes.say('some pairs are already edges of the graph, and get the score 1')
       return 1

@@ -41,7 +41,7 @@ export type { AutofitOptions }
 const searchOptions = ['minutes', 'trials', 'estimators', 'metric', 'ensemble', 'onProgress'] as const
 
 /** The options of {@link autofit} that apply only to a path. Its rows are then read as by `tutti fit`, with the same notes. */
-type FileOptions = Omit<TableSettings, 'task'> & Pick<ScriptOptions, 'onNote'>
+type FileOptions = Omit<TableSettings, 'task'> & Pick<ScriptOptions, 'onNote'> & Pick<FitSettings, 'sides'>
 
 /** Options of {@link autofit} for one estimator. */
 export interface OneEstimatorOptions extends Omit<AutofitOptions, (typeof searchOptions)[number]> {
@@ -161,10 +161,10 @@ async function fitFile(path: string, given: AnyOptions): Promise<TaskResult<obje
   requireKind('autofit', 'options', kinds.object, given)
   const { onNote, ...all } = given as Record<string, unknown> & ScriptOptions
   const isOfReader = (name: string, value: unknown): boolean =>
-    Object.hasOwn(tableChecks, name) || (name === 'task' && (value === 'classes' || value === 'values'))
+    Object.hasOwn(tableChecks, name) || name === 'sides' || (name === 'task' && (value === 'classes' || value === 'values'))
   const reading = Object.fromEntries(Object.entries(all).filter(([name, value]) => isOfReader(name, value)))
   const options = Object.fromEntries(Object.entries(all).filter(([name, value]) => !isOfReader(name, value))) as AnyOptions
-  requireOptions('autofit', { ...reading, onNote }, { ...tableChecks, ...scriptChecks, task: true })
+  requireOptions('autofit', { ...reading, onNote }, { ...tableChecks, ...scriptChecks, task: true, sides: true })
   return await asScript(given, async ({ output }) => {
     const settings: FitSettings = { ...reading, ...workerOptionsOf(options) }
     const resumed = { ...options, resume: autoFolder(options) ?? options.resume }

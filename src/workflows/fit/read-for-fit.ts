@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import type { EdgeOptions } from '../../data/graphs/read-edges.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { isSparse } from '../../data/sparse.ts'
@@ -35,7 +36,7 @@ import { readingNames, refuseForListed, type TableSettings } from '../read/readi
 import { flagOf } from '../flags.ts'
 
 /** The options of a fit that say which rows are read, and by whom. */
-export type FitSettings = TableSettings & ReadBy
+export type FitSettings = TableSettings & ReadBy & Pick<EdgeOptions, 'sides'>
 
 /** The options of estimators that can list columns, in the spellings of `--set`. */
 const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attributes|init)$/i
@@ -47,9 +48,11 @@ export async function loadForFit(
   { resume, task, within, ...options }: WorkflowOptions,
   output: Reporter,
 ): Promise<Dataset> {
-  if (task === 'links') return await loadGraph(from, settings, output)
-  const { estimator: id } = options
   const rowRules = rulesOfFit(resume)
+  // A lenient reader takes every name at its word.
+  if (task === 'links') return await loadGraph(from, rowRules.isLenient ? { sides: 1, missingValues: [], ...settings } : settings, output)
+  if (settings.sides !== undefined) throw new ConfigError('--sides: it describes a list of edges (add --task links, or leave it out)')
+  const { estimator: id } = options
   const classes = id === undefined ? {} : estimatorClasses(id)
   const check: RoomCheck = async (sample, factor) => (choosesOnHosts(options) ? undefined : await requireRoom(sample, factor, options))
   const listed = await loadListed(from, settings, output, check)

@@ -110,7 +110,8 @@ export async function scoreNewEdges(job: RowJob, path: string, reading: FileRead
   const model = modelOf(job)
   const known = model.graph.edges
   const numbering = new NameCodes()
-  for (const name of [...model.nodes, ...listOfCells([await nodesIn(job, path, 2, reading)])]) numbering.add(name)
+  const listed = listOfCells([await nodesIn(job, path, 2, reading)]).map((name, at) => model.fullName(name, at % 2))
+  for (const name of [...model.nodes, ...listed]) numbering.add(name)
   const { values: names, codes } = numbering.finish()
   const given = codes.subarray(model.nodes.length)
   const all = new Graph(names.length, concatenate(Int32Array, [known, given])).distinctEdges()

@@ -20,5 +20,5 @@ export async function readNodes(settings: OwnSettings, output: Reporter): Promis
   const table = await readUserFile(data, { ...reading, keys: column === undefined ? undefined : [column] }, output)
   await noteAssumptions(table, task, output)
   if (column !== undefined) output.note(shownText(`the column ${column} names the nodes`))
-  return { data: table, model, edges: await loadEdges(edges, present({ encoding }), output) }
+  return { data: table, model, edges: await loadEdges(edges, { ...present({ encoding }), sides: 1 }, output) }
 }
