@@ -99,6 +99,13 @@ describe('spoken words', () => {
     for (const { stderr } of [fit, run]) expect(stderr).toContain('not learned, because a path may give the target away: path')
   })
 
+  it('are refused at a lower sample rate, unless the model was trained for it', slow, async () => {
+    write(at('call.wav'), wav(tones('cad', 7000), { rate: 7000 }))
+    expect((await command('predict @of-words @call.wav')).stderr).toMatch(/at least 8000 Hz, got 7000 Hz .*--sample-rate 7000/)
+    await result('run --data @words/list.csv --sample-rate 7000 --steps 60 --out @of-calls')
+    expect((await result('predict @of-calls @call.wav')).predictions).toMatchObject([{ classes: [{ class: 'cad' }] }])
+  })
+
   it('are served by their content, and never by their path', slow, async () => {
     const [post, file] = [await server('of-words'), readFileSync(at('new/x.wav'))]
     const expected = { predictions: [{ classes: [{ class: 'cad' }] }] }

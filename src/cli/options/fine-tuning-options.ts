@@ -12,4 +12,9 @@ export const fineTuning = {
   maxTokens: { value: 'n', doc: 'cut texts after n tokens; fewer are faster (default: set by the model)', parse: parseCount },
   template: { negated: true, doc: 'join each prompt and its answer without the chat template', parse: parseBoolean },
   imageSize: { value: 'pixels', doc: 'side of the images, such as 96; smaller is faster (default: set by the model)', parse: parseCount },
+  sampleRate: {
+    value: 'hertz',
+    doc: 'samples per second that a new network hears, such as 8000 for calls (default: at most 16000)',
+    parse: parseCount,
+  },
 } as const

@@ -6,6 +6,7 @@ import { listed, shownText } from '../../base/text/fault-text.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
+import { withDistinctPalette } from './distinct-palette.ts'
 import { correctTiffColours } from './tiff-colours.ts'
 import type { Extent } from '../media/inputs/input-kind.ts'
 
@@ -147,7 +148,7 @@ export async function labelPixels(content: Uint8Array, file: string) {
   const sharp = await loadSharp()
   const upright = { ...decoding, autoOrient: true }
   try {
-    const image = sharp(content, upright)
+    const image = sharp(withDistinctPalette(content), upright)
     const { space, format, hasAlpha } = await image.metadata()
     const isDeep = space === 'grey16'
     const { data, info } = await image

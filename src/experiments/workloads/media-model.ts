@@ -23,6 +23,8 @@ export interface ModelChoice extends WorkloadOptions {
   /** The network to train (default: a new one). */
   readonly given?: TrainedModel | undefined
   readonly imageSize?: number | undefined
+  /** For a new network of recordings: the samples per second that it hears. */
+  readonly sampleRate?: number | undefined
 }
 
 export interface MediaModel {
@@ -36,14 +38,18 @@ export interface MediaModel {
 export async function mediaModel(
   collection: Collection,
   found: Labels,
-  { given, imageSize: side, system }: ModelChoice,
+  { given, imageSize: side, sampleRate, system }: ModelChoice,
 ): Promise<MediaModel> {
   if (side !== undefined && (given || collection.input === 'audio'))
     throw new ConfigError('run: the image size does not apply — expected images or clips, and a new network (leave it out)')
   if (side !== undefined && side > longestSide)
     throw new ConfigError(faultText('run: the image size is too large', `at most ${longestSide}`, side, 'try 512'))
+  if (sampleRate !== undefined && (given || collection.input !== 'audio'))
+    throw new ConfigError('run: the sample rate does not apply — expected recordings, and a new network (leave it out)')
+  if (sampleRate !== undefined && (sampleRate < 1000 || sampleRate > 48_000))
+    throw new ConfigError(faultText('run: the sample rate cannot be used', '1000 to 48000', sampleRate, 'try 8000'))
   const kind = inputKinds[collection.input]
-  const chosen = given ? inputOf(given, collection) : await kind.choose(collection, side)
+  const chosen = given ? inputOf(given, collection) : await kind.choose(collection, side ?? sampleRate)
   const input = kind.calibrate && !given?.table.media ? await kind.calibrate(chosen, collection) : chosen
   const known = given?.table.media?.target
   const isKnown = known?.kind === found.kind && found.classes.every((name) => known.classes.includes(name))

@@ -50,7 +50,9 @@ export async function mediaWorkload(
   const isSmall = all.reduce((sum, { ref }) => sum + (ref?.sizeBytes ?? 0), 0) < fewBytes && all.length < 200
   const context = { workers: isSmall ? callingThread : startWorkers(pickWorkerOptions(options)), signal, note }
   const chosen = await mediaModel(collection, await targetKinds[collection.target].survey(collection, context), options)
-  const kinds = { input: chosen.input, target: chosen.target, skipsBroken }
+  // Only a sample of the recordings has set their least rate.
+  const input = chosen.input.kind === 'audio' ? { ...chosen.input, leastRate: 0 } : chosen.input
+  const kinds = { input, target: chosen.target, skipsBroken }
   const rows = await decodeRows(name, examples, kinds, context)
   const data = test.length > 0 ? changeDataset(rows, { test: await decodeRows(`${name} test`, test, kinds, context) }) : rows
   requireTarget(data)

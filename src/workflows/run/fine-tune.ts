@@ -30,8 +30,10 @@ export function isTrained(model = ''): boolean {
 
 /** @throws {ConfigError} if flags for fine-tuning are given with a model that has no weights yet */
 export function refuseFineTuning(
-  settings: Pick<OwnSettings, 'model' | 'task' | 'adapt' | 'freeze' | 'maxTokens' | 'template' | 'imageSize'>,
+  settings: Pick<OwnSettings, 'model' | 'task' | 'adapt' | 'freeze' | 'maxTokens' | 'template' | 'imageSize' | 'sampleRate'>,
 ): void {
+  if (settings.sampleRate !== undefined && settings.model !== ownDefaults.media.name)
+    throw new ConfigError('--sample-rate: does not apply — expected recordings in --data (leave the flag out)')
   const applies = (name: string): boolean =>
     settings.model === ownDefaults.media.name ? name === 'imageSize' : name === 'maxTokens' && isTextTask(settings)
   const names = (['adapt', 'freeze', 'maxTokens', 'template', 'imageSize'] as const).filter((name) => !applies(name))

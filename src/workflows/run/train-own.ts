@@ -38,7 +38,7 @@ export interface RowsOptions extends FineTuning, Pick<RecipeOptions, 'split'> {
 }
 
 /** Options of `runWorkload` for a collection of files. */
-export interface CollectionOptions extends FineTuning, Pick<RecipeOptions, 'split' | 'imageSize' | 'augment'> {
+export interface CollectionOptions extends FineTuning, Pick<RecipeOptions, 'split' | 'imageSize' | 'sampleRate' | 'augment'> {
   /** The network to train (default: a new one for the files and their labels). */
   readonly model?: Model | TrainedModel
 }
@@ -47,6 +47,7 @@ export interface CollectionOptions extends FineTuning, Pick<RecipeOptions, 'spli
 export const recipeChecks = {
   split: kinds.text,
   imageSize: kinds.count,
+  sampleRate: kinds.count,
   augment: kinds.flag,
   maxTokens: kinds.count,
   adapt: kinds.count,
@@ -65,8 +66,8 @@ export async function trainOnData(
   run: RunOptions,
 ): Promise<TrainRun> {
   using _warnings = warningScope()
-  const { model: _, edges: _edges, split, imageSize, augment, adapt, freeze, ...others } = options
-  requireOptions('runWorkload', present({ split, imageSize, augment, adapt, freeze, rows: options.rows }), recipeChecks)
+  const { model: _, edges: _edges, split, imageSize, sampleRate, augment, adapt, freeze, ...others } = options
+  requireOptions('runWorkload', present({ split, imageSize, sampleRate, augment, adapt, freeze, rows: options.rows }), recipeChecks)
   const material = isCollection(data) ? ofFiles(data, options) : ofRows(data, options)
   const { given, model } = material
   const name = given ? (given.origin?.name ?? given.model.name) : typeof model === 'string' ? model : (model as Model).name || 'model'
@@ -91,7 +92,7 @@ function ofFiles(data: Collection, { model }: CollectionOptions): Material {
 }
 
 function ofRows(all: Dataset, options: RowsOptions & Omit<CollectionOptions, 'model'>): Material {
-  const { edges, adapt, freeze, imageSize, augment, rows = all.rows } = options
+  const { edges, adapt, freeze, imageSize, sampleRate, augment, rows = all.rows } = options
   const model = options.model ?? (edges ? ownDefaults.nodes.model : defaultModelFor(askedSystem(options), options.train?.optimizer?.kind))
   const given = model instanceof TrainedModel ? model : undefined
   if (typeof model === 'string' && !isModelName(model) && model !== ownDefaults.translator.name) {
@@ -100,8 +101,10 @@ function ofRows(all: Dataset, options: RowsOptions & Omit<CollectionOptions, 'mo
   }
   if (!given && (adapt ?? freeze) !== undefined)
     throw new ConfigError('runWorkload: adapt and freeze need a trained model — expected one in the option model (load it first)')
-  if ((imageSize ?? augment) !== undefined)
-    throw new ConfigError('runWorkload: imageSize and augment need files — expected the result of data.readCollection (leave them out)')
+  if ((imageSize ?? sampleRate ?? augment) !== undefined)
+    throw new ConfigError(
+      'runWorkload: imageSize, sampleRate and augment need files — expected the result of data.readCollection (leave them out)',
+    )
   return { data: rows < all.rows ? take(all, rows) : all, model, given, edges }
 }
 

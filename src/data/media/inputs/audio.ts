@@ -1,3 +1,5 @@
+import { ConfigError } from '../../../base/errors.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
 import { faultAt } from '../../files/file-fault.ts'
 import { allExamples, evenSample, type Example } from '../collection.ts'
 import { contentOf, type MediaFile, withRow } from '../media-file.ts'
@@ -19,7 +21,7 @@ const mostSpeed = 2
 const longRecording = 20
 
 export const audio: InputKind<AudioInput> = {
-  async choose(collection) {
+  async choose(collection, askedRate) {
     const examples = allExamples(collection)
     const isWhole = collection.target === 'text'
     const [rates, lengths]: number[][] = [[], []]
@@ -32,8 +34,14 @@ export const audio: InputKind<AudioInput> = {
     // Every row is computed at the full length, so the few longest recordings are sped up a little.
     const usual = Math.max(...lengths.slice(0, 32))
     const seconds = Math.min(Math.max(usual, Math.max(...lengths) / 1.5), isWhole ? mostSeconds.text : mostSeconds.other)
-    const rate = Math.min(usualRate, rates.sort((a, b) => a - b)[rates.length >> 1])
-    return { kind: 'audio', rate, bands: melBands, length: 16 * Math.ceil((seconds * framesPerSecond) / 16) }
+    const rate = askedRate ?? Math.min(usualRate, rates.sort((a, b) => a - b)[rates.length >> 1])
+    return {
+      kind: 'audio',
+      rate,
+      leastRate: Math.min(rate, ...rates),
+      bands: melBands,
+      length: 16 * Math.ceil((seconds * framesPerSecond) / 16),
+    }
   },
   shapes: '[samples], [bands, frames] or [1, bands, frames]',
   forShape(shape) {
@@ -42,7 +50,7 @@ export const audio: InputKind<AudioInput> = {
     return own.length === 2 ? { kind: 'audio', rate: usualRate, bands: own[0], length: own[1] } : undefined
   },
   typeOf: ({ bands, length }) => (bands ? { dtype: 'uint8', shape: [1, bands, length] } : { dtype: 'float32', shape: [length] }),
-  decoder({ rate, bands, length }, fitting) {
+  decoder({ rate, leastRate = 0, bands, length }, fitting) {
     const room = bands ? Math.floor((length * rate) / framesPerSecond) : length
     const rowOf = bands ? logMel(rate, bands, length) : (samples: Float32Array) => padded(samples, length)
     function fitted(samples: Float32Array, path: string): Float32Array[] {
@@ -57,6 +65,7 @@ export const audio: InputKind<AudioInput> = {
     const soundOf = soundReader()
     return async (file) => {
       const sound = await soundOf(file)
+      if (sound.rate < leastRate) throw tooFewSamples(file.path, sound.rate, leastRate)
       // The part is chosen first, so that only the samples which the model hears are resampled.
       const heard = Math.ceil((room * sound.rate) / rate)
       const isCut = fitting === 'loudest' && sound.samples.length > longRecording * heard
@@ -64,6 +73,12 @@ export const audio: InputKind<AudioInput> = {
       return { parts: fitted(samples, file.path).map((part) => rowOf(part)), isSilent: () => isSilent(samples, rate) }
     }
   },
+}
+
+/** This is no fault of the file, so a folder does not skip it. */
+function tooFewSamples(path: string, rate: number, leastRate: number): ConfigError {
+  const what = `audio: ${path} has a lower sample rate than the training recordings`
+  return new ConfigError(faultText(what, `at least ${leastRate} Hz`, `${rate} Hz`, `train the model again with --sample-rate ${rate}`))
 }
 
 /** Returns the function that gives the sound of a file, or of its span. Consecutive spans of one recording share its samples. */

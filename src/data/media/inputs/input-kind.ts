@@ -7,6 +7,8 @@ export interface AudioInput {
   readonly kind: 'audio'
   /** Samples per second. */
   readonly rate: number
+  /** The model has not learned from recordings with a lower rate. They lack its upper bands, so it refuses them. */
+  readonly leastRate?: number
   /** The number of mel bands. Without it, the model takes the samples. */
   readonly bands?: number
   /** The number of frames, or of samples. */
@@ -50,8 +52,8 @@ export interface Decoded {
 export type Fitting = 'loudest' | 'whole' | 'cut'
 
 export interface InputKind<Input extends MediaInput> {
-  /** Chooses the input of a new network from some of the files. @param side - The longer side of images, in pixels */
-  choose(collection: Collection, side: number | undefined): Promise<Input>
+  /** Chooses the input of a new network from some of the files. @param detail - The longer side of images in pixels, or the sample rate */
+  choose(collection: Collection, detail: number | undefined): Promise<Input>
   /** The input for a given network. Undefined if this shape is not one of `shapes`. */
   forShape(shape: readonly number[]): Input | undefined
   readonly shapes: string

@@ -2,6 +2,7 @@
 import { DataError } from '../../../base/errors.ts'
 import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { workAhead } from '../../../base/work-ahead.ts'
+import { unlabelledColour } from '../../readers/distinct-palette.ts'
 import { labelPixels } from '../../readers/image-file.ts'
 import { splitCounter } from '../../splits/progress.ts'
 import type { ItemTask } from '../../splits/task.ts'
@@ -11,8 +12,7 @@ import type { Labels, Survey } from './target-kind.ts'
 
 export const colourMark = 2 ** 24
 const mostClasses = 256
-/** Pascal VOC gives this colour to the borders that it does not score. */
-const borderColour = colourMark + 0xe0e0c0
+const borderColour = colourMark + unlabelledColour
 /** JPEG changes a value by less than this distance. */
 const jpegNoise = 32
 
@@ -109,7 +109,8 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
   const classes = values.map(valueName)
   const isBlurred = all.length < counts.size
   note(`the masks have ${classes.length} classes: ${listed(classes)}`)
-  if (ignored !== undefined) note(`pixels with the value ${valueName(ignored)} count as unlabelled`)
+  const mark = ignored === borderColour ? `the index 255 or the colour ${valueName(ignored)}` : `the value ${ignored}`
+  if (ignored !== undefined) note(`pixels with ${mark} count as unlabelled`)
   if (isBlurred) note('the masks have blurred edges, so each other value counts as the nearest class')
   return { kind: 'mask', classes, values, ...(ignored !== undefined && { ignored }), ...(isBlurred && { isBlurred }) }
 }

@@ -1,3 +1,4 @@
+import { crc32, deflateSync } from 'node:zlib'
 import sharp from 'sharp'
 import { describe, expect, it } from 'vitest'
 import { callingThread } from '../../splits/calling-thread.ts'
@@ -49,6 +50,28 @@ describe('masks', () => {
     expect((await read(drawn([0], [128], [255]).jpeg())).pixels).toEqual(layout)
     expect((await read(drawn([0], [1], [255]).png())).pixels).toEqual(layout.map((kind) => (kind === 2 ? -1 : kind)))
     expect((await read(drawn([0], [255], [255]).png())).labels.classes).toEqual(['0', '255'])
+  })
+
+  it.each([
+    [255, '0,#800000', -1],
+    [2, '0,2,#800000', 1],
+  ])('keep the index %i apart, although the palette repeats its colour', async (index, classes, last) => {
+    const chunk = (name: string, data: Uint8Array) => {
+      const bytes = Buffer.concat([Buffer.alloc(4), Buffer.from(name), data, Buffer.alloc(4)])
+      bytes.writeUInt32BE(data.length)
+      bytes.writeUInt32BE(crc32(data, crc32(name)), 8 + data.length)
+      return bytes
+    }
+    const lines = Uint8Array.from([...layout].flatMap((kind, at) => [...(at % 96 ? [] : [0]), [0, 1, index][kind]]))
+    const content = Buffer.concat([
+      Buffer.from('89504e470d0a1a0a', 'hex'),
+      chunk('IHDR', Uint8Array.of(0, 0, 0, 96, 0, 0, 0, 64, 8, 3, 0, 0, 0)),
+      chunk('PLTE', Buffer.alloc(768).fill(128, 3, 4)),
+      chunk('IDAT', deflateSync(lines)),
+      chunk('IEND', new Uint8Array()),
+    ])
+    const { labels, pixels } = await read({ toBuffer: async () => content } as never)
+    expect([labels.classes.join(), pixels.at(-1)]).toEqual([classes, last])
   })
 
   it('keep a thin class among many, but not the values of smoothed edges', async () => {
