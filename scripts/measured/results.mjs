@@ -35,7 +35,7 @@ export const results = {
   encryption: read('allreduce', 'encryption-epyc-avx512'),
   faults: read('faults', 'skylake'),
   forecast: read('forecast', 'epyc-avx2'),
-  forecastM3: read('forecast', 'm3-epyc-avx2'),
+  forecastM3: read('forecast', 'm3-skylake'),
   gpu: allOf('gpu'),
   jobs: allOf('jobs'),
   kmeans: read('kmeans', 'epyc-avx2'),
