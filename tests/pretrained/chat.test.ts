@@ -87,6 +87,11 @@ describe('examples', () => {
     expect(names.map(String)).toEqual([',,,,,,z,<|im_end|>', ',,,x,x,x,x,x'])
   })
 
+  it('tokenise only as much of a huge text as a model could read', async () => {
+    const huge = 'ACGT'.repeat(250_000)
+    expect(exampleTokens(await open('Llama 3'), { prompt: huge, answer: huge }, 0, 8).tokens.length).toBeLessThan(2500)
+  })
+
   it.each([
     [[turn('user', 'a'), turn('gpt', 'b')], /no answer.*user, gpt in row 0/],
     [[turn('user', 'a'), ...first], /roles must alternate' in row 0/],

@@ -209,6 +209,15 @@ async function deepPixelsOf(image: Image): Promise<ColourImage> {
 
 function unreadable(path: string, error: unknown): Error {
   const got = messageOf(error)
+  if (got.includes('exceeds pixel limit'))
+    return faultAt(
+      { area: 'images', path },
+      'the image is too large',
+      'at most 268 million pixels',
+      'more',
+      'shrink it, or cut it into tiles',
+      error,
+    )
   const mend = /\.(bmp|p[bgp]m)$/i.test(path) ? 'save it as PNG' : 'fetch it again, or remove it'
   return faultAt({ area: 'images', path }, 'the image cannot be read', `a complete ${imageFormats} image`, got, mend, error)
 }

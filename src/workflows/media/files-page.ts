@@ -14,7 +14,7 @@ import { confusionMatrix } from '../../estimators/charts/confusion-matrix.ts'
 import { findingsPage, type Frame } from '../../estimators/trust/report/findings.ts'
 import { figure, figures, table, tiles, withoutExamples } from '../../report/parts.ts'
 import { type ClassPair, judges } from './judges.ts'
-import { colourOf, filmStrip, markedPhoto, spectrogram } from './pictures.ts'
+import { colourOf, filmStrip, type Marks, markedPhoto, spectrogram } from './pictures.ts'
 import type { ScoredFiles } from './score-files.ts'
 import type { PageSection } from '../../report/page.ts'
 
@@ -88,10 +88,10 @@ async function picturesOf(model: Answerer, example: Example): Promise<Picture[]>
   const extent = files![0].extent!
   if (!target) return [['Image', await markedPhoto(example, extent, photoSide, {})]]
   const { boxes, mask } = findings![0]
-  const truth = mask ? { pixels: await trueClasses(example, target, extent) } : { boxes: trueBoxes(example, extent) }
+  const truth: Marks = mask ? { pixels: (size) => trueClasses(example, target, extent, size) } : { boxes: trueBoxes(example, extent) }
   return [
     ['True', await markedPhoto(example, extent, photoSide, truth, target)],
-    ['Predicted', await markedPhoto(example, extent, photoSide, { boxes, pixels: mask && pixelsOfMask(mask) }, target)],
+    ['Predicted', await markedPhoto(example, extent, photoSide, { boxes, pixels: mask && ((size) => pixelsOfMask(mask, size)) }, target)],
   ]
 }
 

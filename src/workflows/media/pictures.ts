@@ -9,14 +9,14 @@ import type { AudioInput, Extent, VideoInput } from '../../data/media/inputs/inp
 import { framesPerSecond } from '../../data/media/inputs/log-mel.ts'
 import { contentOf, type MediaFile } from '../../data/media/media-file.ts'
 import { channelsOf, colourMark } from '../../data/media/targets/mask-values.ts'
-import type { Labels } from '../../data/media/targets/target-kind.ts'
+import type { Labels, Mask } from '../../data/media/targets/target-kind.ts'
 import type { Box, FoundBox } from '../../data/metrics/box-precision.ts'
 import { viewedImage } from '../../data/readers/image-file.ts'
 
-/** The things to draw on a photo. `pixels` has the class of each pixel. */
+/** The things to draw on a photo. `pixels` gives the class of each pixel, at the size of the picture. */
 export interface Marks {
   readonly boxes?: readonly (Box | FoundBox)[] | undefined
-  readonly pixels?: Int32Array | undefined
+  readonly pixels?: ((size: Pick<Extent, 'width' | 'height'>) => Int32Array | Promise<Int32Array>) | undefined
 }
 
 /** A class of coloured masks keeps its colour. Undefined for the background, which has the value 0. */
@@ -40,7 +40,7 @@ export async function markedPhoto(
   const scale = side / Math.max(extent.width, extent.height)
   const [width, height] = [extent.width, extent.height].map((length) => Math.ceil(scale * length))
   const photo = (await viewedImage(await contentOf(file), file.path)).resize(width, height, { fit: 'fill' })
-  if (pixels) photo.composite([{ input: tint(pixels, extent, width, height, labels!), raw: { width, height, channels: 4 } }])
+  if (pixels) photo.composite([{ input: tint(await pixels({ width, height }), labels!), raw: { width, height, channels: 4 } }])
   if (boxes) {
     const frames = boxes.map((box) => frameOf(box, scale, Math.max(11, side / 50), labels!))
     const svg = html`<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" font-family="sans-serif">${frames}</svg>`
@@ -58,28 +58,28 @@ function frameOf(box: Box | FoundBox, scale: number, letters: number, labels: La
 <text x="${x + 2}" y="${Math.max(letters, y - 3)}" font-size="${letters}" fill="#fff" stroke="${colour}" stroke-width="${letters / 3}" stroke-linejoin="round" paint-order="stroke">${title}</text>`
 }
 
-function tint(pixels: Int32Array, extent: Extent, width: number, height: number, labels: Labels): Buffer {
+function tint(pixels: Int32Array, labels: Labels): Buffer {
   const bytes = labels.classes.map((_, number) => colourOf(number, labels)?.slice(1).concat('90') ?? '00000000').join('')
   const tints = new Uint32Array(new Uint8Array(Buffer.from(bytes, 'hex')).buffer)
-  const layer = new Uint32Array(width * height)
-  for (let y = 0; y < height; y++) {
-    const line = extent.width * Math.floor((y * extent.height) / height)
-    for (let x = 0; x < width; x++) {
-      const number = pixels[line + Math.floor((x * extent.width) / width)]
-      if (number >= 0) layer[y * width + x] = tints[number]
-    }
-  }
+  const layer = new Uint32Array(pixels.length)
+  for (let at = 0; at < layer.length; at++) if (pixels[at] >= 0) layer[at] = tints[pixels[at]]
   return Buffer.from(layer.buffer)
 }
 
 /** A PNG with the grey levels or colours of the masks of training. */
-export async function maskImage(pixels: Int32Array, { width, height }: Extent, { values = [] }: Labels): Promise<Buffer> {
+export async function maskImage({ width, height, runs }: Mask, { values = [] }: Labels): Promise<Buffer> {
   const sharp = await loadSharp()
   const largest = Math.max(...values)
   const [channels, space] = largest >= colourMark ? ([3, 'srgb'] as const) : ([1, largest > 255 ? 'grey16' : 'b-w'] as const)
-  const levels = values.map(channelsOf)
-  const data = new (space === 'grey16' ? Uint16Array : Uint8Array)(channels * pixels.length)
-  for (let at = 0; at < data.length; at++) data[at] = levels[pixels[Math.floor(at / channels)]][at % channels]
+  const Levels = space === 'grey16' ? Uint16Array : Uint8Array
+  const pixels = values.map((value) => new Uint8Array(Levels.from(channelsOf(value).slice(0, channels)).buffer))
+  const data = new Levels(channels * width * height)
+  const bytes = Buffer.from(data.buffer)
+  for (let at = 0, start = 0; at < runs.length; at += 2) {
+    const end = start + runs[at + 1] * pixels[0].length
+    bytes.fill(pixels[runs[at]], start, end)
+    start = end
+  }
   return await sharp(data, { raw: { width, height, channels } }).toColourspace(space).png().toBuffer()
 }
 

@@ -35,10 +35,9 @@ export const markPhotos: AnswerTask<object, Marked[]> = {
       for await (const { answers } of blocks)
         for (const [row, { boxes, mask }] of answers.findings!.entries()) {
           const [{ file }, extent] = [answers.files![row], answers.files![row].extent!]
-          const pixels = mask && pixelsOfMask(mask)
           const side = Math.min(sides.most, Math.max(sides.least, extent.width, extent.height))
-          const picture = await markedPhoto(file, extent, side, { boxes, pixels }, target)
-          marked.push({ file: file.path, boxes, picture, mask: pixels && (await maskImage(pixels, extent, target)) })
+          const picture = await markedPhoto(file, extent, side, { boxes, pixels: mask && ((size) => pixelsOfMask(mask, size)) }, target)
+          marked.push({ file: file.path, boxes, picture, mask: mask && (await maskImage(mask, target)) })
         }
       return marked
     }),

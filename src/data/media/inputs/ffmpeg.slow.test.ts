@@ -7,6 +7,7 @@ import { skipsWithout } from '../../../../tests/skips-without.ts'
 import { tempFolder } from '../../../../tests/temp-folder.ts'
 import { BackendError, DataError } from '../../../base/errors.ts'
 import { audio } from './audio.ts'
+import { video } from './video.ts'
 
 const folder = tempFolder('ffmpeg')
 const samplesOf = async (content: Uint8Array) =>
@@ -39,6 +40,15 @@ describe.skipIf(skipsWithout('ffmpeg', hasFfmpeg()))('ffmpeg', () => {
     const content = flac()
     startWith(line)
     await expect(samplesOf(content)).rejects.toThrow(BackendError)
+  })
+
+  it.each([16, 400])('gives evenly spaced frames of a clip with %i, also if they would fill the memory', async (count) => {
+    const clip = join(folder, `${count}.mkv`)
+    // The level of each frame is half of its number.
+    const input = Uint8Array.from({ length: 4 * count }, (_, at) => at >> 3)
+    execFileSync('ffmpeg', [...'-v error -f rawvideo -pix_fmt gray -s 2x2 -i - -c:v ffv1'.split(' '), clip], { input })
+    const { parts } = await video.decoder({ kind: 'video', frames: 4, size: [256, 256] }, 'whole')({ path: clip })
+    expect([0, 1, 2, 3].map((frame) => parts[0][frame * 256 * 256])).toEqual([1, 3, 5, 7].map((odd) => (odd * count) / 16))
   })
 
   it('blames a damaged file', () => expect(samplesOf(Buffer.from('fLaC and no more'))).rejects.toThrow(DataError))

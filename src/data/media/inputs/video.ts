@@ -1,3 +1,4 @@
+import { upTo } from '../../../base/up-to.ts'
 import { faultAt } from '../../files/file-fault.ts'
 import { contentOf } from '../media-file.ts'
 import { ffmpeg } from './ffmpeg.ts'
@@ -12,19 +13,39 @@ export const video: InputKind<VideoInput> = {
   typeOf: ({ frames, size }) => ({ dtype: 'uint8', shape: [3, frames, ...size] }),
   decoder({ frames, size: [height, width] }) {
     const pixels = height * width
-    const flags = ['-map', '0:v:0', '-vf', `scale=${width}:${height}:flags=area`, '-pix_fmt', 'rgb24', '-f', 'rawvideo']
     return async (file) => {
-      const place = { area: 'video', path: file.path } as const
-      const all = await ffmpeg(await contentOf(file), place, flags)
-      const count = Math.floor(all.length / (3 * pixels))
-      if (count === 0) throw faultAt(place, 'the clip is empty', 'frames', 'none', 'fetch it again, or remove it')
+      const chosen = await framesOf(await contentOf(file), file.path, frames, [height, width])
       const planes = new Uint8Array(3 * frames * pixels)
-      for (let frame = 0; frame < frames; frame++) {
-        const start = 3 * pixels * Math.floor(((frame + 0.5) * count) / frames)
+      for (const [frame, colours] of chosen.entries())
         for (let channel = 0; channel < 3; channel++)
-          for (let at = 0; at < pixels; at++) planes[(channel * frames + frame) * pixels + at] = all[start + 3 * at + channel]
-      }
+          for (let at = 0; at < pixels; at++) planes[(channel * frames + frame) * pixels + at] = colours[3 * at + channel]
       return { parts: [planes] }
     }
   },
+}
+
+/** A clip whose frames have at most this many bytes is decoded once. A longer one is counted first, and ffmpeg then chooses its frames. */
+const mostKeptBytes = 2 ** 25
+
+/** The red, green and blue of each pixel of `wanted` evenly spaced frames. */
+async function framesOf(content: Uint8Array, path: string, wanted: number, [height, width]: VideoInput['size']): Promise<Uint8Array[]> {
+  const place = { area: 'video', path } as const
+  const decode = (filters: string, ...flags: string[]) =>
+    ffmpeg(content, place, ['-map', '0:v:0', '-vf', filters, ...flags, '-pix_fmt', 'rgb24', '-f', 'rawvideo'])
+  const [scale, frameBytes] = [`scale=${width}:${height}:flags=area`, 3 * height * width]
+  const frameAt = (all: Uint8Array, at: number): Uint8Array => all.subarray(at * frameBytes, (at + 1) * frameBytes)
+  const placesAmong = (count: number): number[] => upTo(wanted).map((frame) => Math.floor(((frame + 0.5) * count) / wanted))
+
+  const most = Math.ceil(mostKeptBytes / frameBytes)
+  const start = await decode(scale, '-frames:v', String(most))
+  const count = Math.floor(start.length / frameBytes)
+  if (count === 0) throw faultAt(place, 'the clip is empty', 'frames', 'none', 'fetch it again, or remove it')
+  if (count < most) return placesAmong(count).map((at) => frameAt(start, at))
+
+  // With one frame in each second, ffmpeg repeats none to reach the stated rate.
+  const eachOnce = (filters: string) => decode(`${filters},settb=1,setpts=N`, '-r', '1')
+  const places = placesAmong((await eachOnce('scale=1:1:flags=neighbor')).length / 3)
+  const distinct = [...new Set(places)]
+  const selected = await eachOnce(`select='${distinct.map((at) => `eq(n,${at})`).join('+')}',${scale}`)
+  return places.map((at) => frameAt(selected, distinct.indexOf(at)))
 }

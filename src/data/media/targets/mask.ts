@@ -136,9 +136,26 @@ function bestBetween({ logits, best, columns }: Grid, down: Neighbours, { first,
 
 const between = (first: number, second: number, share: number): number => first + share * (second - first)
 
-/** The class of each pixel. */
-export function pixelsOfMask({ width, height, runs }: Mask): Int32Array {
+/** The class of each pixel, at any size. The work follows that size and the number of runs. */
+export function pixelsOfMask(found: Mask, { width, height }: Size = found): Int32Array {
+  const { runs } = found
+  const columns = nearestPlaces(width, found.width, 1, false)
   const classes = new Int32Array(width * height)
-  for (let at = 0, start = 0; at < runs.length; start += runs[at + 1], at += 2) classes.fill(runs[at], start, start + runs[at + 1])
+  let run = 0
+  let end = runs[1]
+  for (const [y, row] of nearestPlaces(height, found.height, 1, false).entries())
+    for (let x = 0; x < width; x++) {
+      const pixel = row * found.width + columns[x]
+      // An enlarged mask repeats its lines.
+      while (pixel < end - runs[run + 1]) {
+        end -= runs[run + 1]
+        run -= 2
+      }
+      while (pixel >= end) {
+        run += 2
+        end += runs[run + 1]
+      }
+      classes[y * width + x] = runs[run]
+    }
   return classes
 }

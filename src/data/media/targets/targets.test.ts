@@ -108,6 +108,12 @@ it.each([5, 6, 7, 8])('turns the labels of stored pixels as a viewer turns a pho
   expect([64 * y + x, 64 * (y + height - 1) + x + width - 1]).toEqual([pixels.indexOf(1), pixels.lastIndexOf(1)])
 })
 
+it('gives the pixels of runs at another size', () => {
+  const found = { width: 2, height: 2, classes: [], runs: [0, 1, 1, 2, 2, 1] }
+  expect(pixelsOfMask(found, { width: 4, height: 4 }).join('')).toBe('0011001111221122')
+  expect(pixelsOfMask(found, { width: 1, height: 2 }).join('')).toBe('12')
+})
+
 it('finds boxes again in their grid, without the parts outside the image', () => {
   const target = { kind: 'boxes', classes: ['b'], output: [5, 8, 12] } as const
   const given = [box, { ...box, x: 80 }, { ...box, x: 200 }, { ...box, x: 50, width: 0 }]

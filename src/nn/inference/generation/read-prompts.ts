@@ -5,7 +5,7 @@ import type { Model } from '../../model.ts'
 import type { TextJSON } from '../../onnx/metadata.ts'
 import { chatOf, renderChat } from '../../pretrained/chat/chat-template.ts'
 import { answerSteps, sourceRow, sourceSteps } from '../../pretrained/chat/example-rows.ts'
-import { plainPrompt } from '../../pretrained/chat/example-tokens.ts'
+import { charactersPerToken, plainPrompt } from '../../pretrained/chat/example-tokens.ts'
 import { tokenizerOf } from '../../pretrained/tokenizer.ts'
 import { takeTurn } from '../../runtime/turn.ts'
 import type { GenerationOptions } from './generation-options.ts'
@@ -30,9 +30,6 @@ export interface Prompts {
 
 /** An answer ends by itself, so its limit is higher. */
 const usualTokens = { continuation: 50, answer: 256 }
-
-/** Hardly any token has more characters. Only the end of a longer text is tokenised, so a huge one takes no time. */
-const charactersPerToken = 128
 
 /** Tokenises prompts. @throws {DataError} if one leaves no room for the new tokens {@link ConfigError} if the options leave none */
 export async function readPrompts(model: Model, text: TextJSON, texts: readonly string[], options: GenerationOptions): Promise<Prompts> {

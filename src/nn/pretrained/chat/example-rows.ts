@@ -43,7 +43,7 @@ export function exampleRows(model: Model, text: TextJSON, examples: readonly Exa
   const steps = answerSteps(model)
   const rows = examples.map((example, row) => {
     if (example.answer?.trim() === '') throw noAnswer('an empty text', row)
-    return text.source ? pairRow(model, text, example, row) : continuedRow(exampleTokens(text, example, row), steps)
+    return text.source ? pairRow(model, text, example, row) : continuedRow(exampleTokens(text, example, row, steps), steps)
   })
   const row = text.readsWhole ? rows.findIndex(({ losesAnswer }) => losesAnswer) : -1
   if (row >= 0) {

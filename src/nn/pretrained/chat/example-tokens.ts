@@ -19,18 +19,28 @@ export interface MarkedTokens {
   readonly counts: readonly boolean[]
 }
 
-/** The tokens for a model that continues its prompt. @throws {DataError} if the example has no answer, or the template refuses it */
-export function exampleTokens(text: TextJSON, example: Example, row: number): MarkedTokens {
+/** Hardly any token has more characters. So a text with this many for each position of a model is cut before it is tokenised. */
+export const charactersPerToken = 128
+
+/**
+ * The tokens for a model that continues its prompt.
+ * @param steps - The positions of the model. Far beyond them, an answer loses its end, and any other text its start
+ * @throws {DataError} if the example has no answer, or the template refuses it
+ */
+export function exampleTokens(text: TextJSON, example: Example, row: number, steps = Number.POSITIVE_INFINITY): MarkedTokens {
   const { prompt, answer } = example
+  const most = (steps + 1) * charactersPerToken
+  const shortened = (messages: readonly Message[]): Message[] =>
+    messages.map((each) => ({ ...each, content: each.role === 'assistant' ? each.content.slice(0, most) : each.content.slice(-most) }))
   const asked = conversationIn(prompt, row)
   if (answer === undefined) {
     if (!asked) throw unreadableMessages(prompt, row)
-    return conversationTokens(text, asked, 0, row)
+    return conversationTokens(text, { ...asked, messages: shortened(asked.messages) }, 0, row)
   }
-  if (!text.chat && !hasMessages(example, row)) return pairTokens(text, prompt, answer)
+  if (!text.chat && !hasMessages(example, row)) return pairTokens(text, prompt.slice(-most), answer.slice(0, most))
   const before = asked?.messages ?? [{ role: 'user', content: prompt }]
   const after = conversationIn(answer, row)?.messages ?? [{ role: 'assistant', content: answer }]
-  return conversationTokens(text, { ...asked, messages: [...before, ...after] }, before.length, row)
+  return conversationTokens(text, { ...asked, messages: shortened([...before, ...after]) }, before.length, row)
 }
 
 export const hasMessages = ({ prompt, answer = '' }: Example, row: number): boolean =>
