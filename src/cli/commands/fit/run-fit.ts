@@ -43,7 +43,7 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
   clock.enter('read')
   const data = await loadForFit(
     flags.data,
-    forWorkflow(settings),
+    { ...forWorkflow(settings), ...present({ sides: flags.sides }) },
     { ...options, ...(flags.resume !== undefined && { resume: flags.resume }) },
     output,
   )
