@@ -78,6 +78,12 @@ describe('a language model', () => {
     expect((await model.predict(rows)).texts).toEqual(answers)
   })
 
+  it('learns all of a few repeated rows', async () => {
+    const rows = ['cat', 'dog', 'sun', 'sea'].map((word) => ({ prompt: `${word}\n`, completion: word[2] }))
+    const out = await run('few', write('few.jsonl', repeated(rows)), '--model', tiny('llama'))
+    expect(textsOf(await json('predict', out, write('asked.jsonl', rows)))).toEqual(['t', 'g', 'n', 'a'])
+  })
+
   it('refuses several columns of text in an unknown layout', async () => {
     const file = write(
       'preferences.jsonl',

@@ -69,6 +69,18 @@ async function rowsOf({ data }: Material, options: RecipeOptions, mostTestRows?:
   return (await import('../read/test-rows.ts')).withTestRows(data as Dataset, holdingOf(options), mostTestRows)
 }
 
+/** With fewer different texts, holding out one with its copies would give no score, and lose much of what the model must learn. */
+const fewestTexts = 10
+
+/** Like {@link rowsOf}, for a model that writes text. */
+function textRowsOf(material: Material, options: RecipeOptions, mostTestRows: number) {
+  const { categories, featureNames = [], name } = material.data as Dataset
+  const hasFew = featureNames.every((_, at) => (categories?.[at]?.length ?? fewestTexts) < fewestTexts) && categories !== undefined
+  if (!hasFew || options.split !== undefined) return rowsOf(material, options, mostTestRows)
+  options.note(`${name} repeats a few texts, so the model learns all of them, and its score says nothing about new ones`)
+  return rowsOf(material, { ...options, rowRules: { ...usualRowRules, choosesSplit: false } })
+}
+
 /** Lets the workload compare its network with a baseline. */
 function judged<Made extends Recipe>(recipe: Made, rule: SplitRule): Made {
   const { data: train } = recipe
@@ -101,7 +113,9 @@ const fineTuning: Task = {
     const { fineTuningWorkload } = await import('../../experiments/workloads/fine-tuning.ts')
     const { generates } = await import('../../nn/inference/generation/generates.ts')
     const given = material.given!
-    const { rows, rule } = await rowsOf(material, options, generates(given) ? ownDefaults.fineTuning.testPairs : undefined)
+    const { rows, rule } = await (generates(given)
+      ? textRowsOf(material, options, ownDefaults.fineTuning.testPairs)
+      : rowsOf(material, options))
     return judged(fineTuningWorkload(rows, given, options.id, options), rule)
   },
 }
@@ -110,7 +124,7 @@ const translation: Task = {
   accepts: ({ model }) => model === ownDefaults.translator.name,
   async recipe(material, options) {
     const { pairColumns, translatorWorkload } = await import('../../experiments/workloads/translator.ts')
-    const { rows } = await rowsOf(material, options, ownDefaults.translator.testRows)
+    const { rows } = await textRowsOf(material, options, ownDefaults.translator.testRows)
     return translatorWorkload(rows, material.pairs ?? pairColumns(material.data as Dataset), options.id, options)
   },
 }
