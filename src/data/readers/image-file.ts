@@ -7,8 +7,9 @@ import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
 import { withDistinctPalette } from './distinct-palette.ts'
+import { asPhoto, type LevelRange, rangeOf, wideLevels } from './scientific-tiff.ts'
 import { correctTiffColours } from './tiff-colours.ts'
-import type { Extent } from '../media/inputs/input-kind.ts'
+import type { Extent, ImageInput } from '../media/inputs/input-kind.ts'
 
 /** The formats that can be read, for errors. */
 export const imageFormats = 'PNG, JPEG, WebP, AVIF, TIFF or GIF'
@@ -39,8 +40,9 @@ const pngDepthAt = 24
  */
 export async function storedPixels(file: string, size?: readonly [height: number, width: number], isLenient = false): Promise<ColourImage> {
   const sharp = await loadSharp()
-  const bytes = await bytesOf(file)
+  const stored = await bytesOf(file)
   try {
+    const bytes = isLenient ? stored : await asPhoto(stored, file)
     const image = sharp(bytes, { ...decoding, autoOrient: !isLenient }).removeAlpha()
     const isPlainPng = bytes[0] === pngMark && bytes[pngDepthAt] !== 16
     const { space, depth } = isPlainPng ? { space: 'srgb', depth: 'uchar' } : await image.metadata()
@@ -70,8 +72,9 @@ export async function resizedPixels(
   content?: Uint8Array,
 ): Promise<ColourImage & { readonly extent: Extent }> {
   const sharp = await loadSharp()
-  const bytes = content ?? (await bytesOf(file))
+  const stored = content ?? (await bytesOf(file))
   try {
+    const bytes = await asPhoto(stored, file)
     const image = sharp(bytes, { ...decoding, autoOrient: true })
     const { space, hasAlpha, autoOrient: upright, orientation = 1 } = await image.metadata()
     const scaled = scaledSize(upright.height, upright.width, resize)
@@ -89,11 +92,12 @@ export async function resizedPixels(
 
 /**
  * The image as a viewer shows it, stretched by the decoder. That is several times faster than the arithmetic of Pillow.
- * @param usedBits - Only these lowest bits count in an image of 16 bits. Higher values become white
+ * @param input - Only the lowest `usedBits` count in an image of 16 bits. Higher values become white
  */
-export async function stretchedPixels(content: Uint8Array, file: string, [height, width]: ImageResize['size'], usedBits = 16) {
+export async function stretchedPixels(stored: Uint8Array, file: string, { size: [height, width], usedBits = 16, range }: ImageInput) {
   const sharp = await loadSharp()
   try {
+    const content = await asPhoto(stored, file, range)
     const image = sharp(content, { ...decoding, autoOrient: true })
     const { space, depth, autoOrient: upright, orientation = 1 } = await image.metadata()
     image.flatten({ background: 'white' }).resize(width, height, { fit: 'fill', kernel: 'linear' })
@@ -129,9 +133,16 @@ export async function highestDeepLevel(content: Uint8Array, file: string): Promi
   }
 }
 
+/** The lowest and the highest level of an image with floats, or with signed or wide integers. Undefined for other images. */
+export async function wideRange(content: Uint8Array, file: string): Promise<LevelRange | undefined> {
+  const levels = await wideLevels(content, file).catch((error: unknown) => Promise.reject(unreadable(file, error)))
+  return levels && rangeOf(levels)
+}
+
 /** The image as a viewer shows it, for drawing on. An image of 16 bits is brightened, because it may use only a few of them. */
-export async function viewedImage(content: Uint8Array, file: string): Promise<Image> {
+export async function viewedImage(stored: Uint8Array, file: string): Promise<Image> {
   const sharp = await loadSharp()
+  const content = await asPhoto(stored, file, 'own')
   const image = sharp(content, { failOn: decoding.failOn, autoOrient: true }).flatten({ background: 'white' })
   const highest = await highestDeepLevel(content, file)
   if (!highest) return image
@@ -141,13 +152,19 @@ export async function viewedImage(content: Uint8Array, file: string): Promise<Im
 }
 
 /**
- * The pixels of a mask: one grey level of 8 or 16 bits, or three bytes of a colour. Transparent pixels are black. If the objects are black
+ * The pixels of a mask: one whole number, or three bytes of a colour. Transparent pixels are black. If the objects are black
  * too, the opacity is the grey level.
  */
 export async function labelPixels(content: Uint8Array, file: string) {
   const sharp = await loadSharp()
   const upright = { ...decoding, autoOrient: true }
   try {
+    const levels = await wideLevels(content, file)
+    if (levels?.channels === 1) {
+      const fraction = levels.data.find((level) => !Number.isInteger(level))
+      if (fraction === undefined) return { ...levels, isLossy: false }
+      throw faultAt({ area: 'masks', path: file }, 'the mask has no classes', 'whole numbers', String(fraction), 'round its values')
+    }
     const image = sharp(withDistinctPalette(content), upright)
     const { space, format, hasAlpha } = await image.metadata()
     const isDeep = space === 'grey16'
@@ -208,6 +225,7 @@ async function deepPixelsOf(image: Image): Promise<ColourImage> {
 }
 
 function unreadable(path: string, error: unknown): Error {
+  if (error instanceof DataError) return error
   const got = messageOf(error)
   if (got.includes('exceeds pixel limit'))
     return faultAt(

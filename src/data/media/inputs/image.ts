@@ -1,5 +1,5 @@
 import { warnOnce } from '../../../base/warn.ts'
-import { asPlanes, BrokenFiles, extentOf, highestDeepLevel, resizedPixels, stretchedPixels } from '../../readers/image-file.ts'
+import { asPlanes, BrokenFiles, extentOf, highestDeepLevel, resizedPixels, stretchedPixels, wideRange } from '../../readers/image-file.ts'
 import { type Collection, evenSample, type TargetName } from '../collection.ts'
 import { contentOf, withRow } from '../media-file.ts'
 import type { Extent, ImageInput, InputKind } from './input-kind.ts'
@@ -38,9 +38,18 @@ async function withUsedBits(input: ImageInput, collection: Collection): Promise<
   return usedBits ? { ...input, usedBits } : input
 }
 
-/** Whether a few images show that they give no dataset of bytes, because they have 16 bits or differ in size. */
+/** Floats have no natural white, so all images of a model share the range of its training images. */
+async function withRange(input: ImageInput, collection: Collection): Promise<ImageInput> {
+  if (input.resize || !(await readSome(collection, wideRange)).some(Boolean)) return input
+  const ranges = (await readSome(collection, wideRange, collection.examples.length)).filter((range) => range !== undefined)
+  const range = ranges.reduce((a, b) => [Math.min(a[0], b[0]), Math.max(a[1], b[1])])
+  return range.every(Number.isFinite) ? { ...input, range } : input
+}
+
+/** Whether a few images show that they give no dataset of bytes, because they have more bits or differ in size. */
 export async function needDecoding(collection: Collection): Promise<boolean> {
   if ((await readSome(collection, highestDeepLevel)).some((level) => level !== undefined)) return true
+  if ((await readSome(collection, wideRange)).some(Boolean)) return true
   const sizeOf = ({ width, height }: Extent): string => `${width} ${height}`
   return new Set((await readSome(collection, extentOf)).map(sizeOf)).size > 1
 }
@@ -55,7 +64,7 @@ export const image: InputKind<ImageInput> = {
     const scaled = (name: keyof Extent): number => sideUnit * Math.max(2, Math.round((scale * median(name)) / sideUnit))
     return { kind: 'image', channels: 3, size: [scaled('height'), scaled('width')] }
   },
-  calibrate: withUsedBits,
+  calibrate: async (input, collection) => await withRange(await withUsedBits(input, collection), collection),
   shapes: '[3, height, width] or [1, height, width]',
   forShape([channels, ...size]) {
     if (size.length !== 2 || (channels !== 1 && channels !== 3)) return undefined
@@ -65,7 +74,7 @@ export const image: InputKind<ImageInput> = {
   decoder: (input) => async (file) => {
     const [content, path] = [await contentOf(file), file.path]
     const { channels, size, resize, usedBits } = input
-    const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, size, usedBits))
+    const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, input))
     // Finding the highest level decodes the file again, so only images with a white pixel are checked.
     if (usedBits && data.includes(255) && ((await highestDeepLevel(content, path)) ?? 0) >= 2 ** usedBits)
       warnOnce(input, `some images have levels above ${2 ** usedBits - 1}, which count as white (the training images had none)`)

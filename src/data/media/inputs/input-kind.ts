@@ -1,6 +1,7 @@
 /** An input kind turns a file into an array of a fixed shape. A saved model has its {@link MediaInput}. */
 import type { ImageResize } from '../../image-resize.ts'
 import type { Collection } from '../collection.ts'
+import type { LevelRange } from '../../readers/scientific-tiff.ts'
 import type { MediaFile } from '../media-file.ts'
 
 export interface AudioInput {
@@ -22,6 +23,8 @@ export interface ImageInput {
   readonly size: ImageResize['size']
   /** The training images have 16 bits per channel, but use only this many. */
   readonly usedBits?: number
+  /** The range of the training images, if they have floats, or signed or wide integers. */
+  readonly range?: LevelRange
   /** For a pretrained classifier: its own way to resize and crop. */
   readonly resize?: ImageResize
 }

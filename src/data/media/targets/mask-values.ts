@@ -126,9 +126,10 @@ function valuesOfAreas(counts: Counts, isLossy: boolean): number[] {
   return values
 }
 
-/** By convention, 255 beside class numbers such as 0, 1 and 2 marks pixels without a label. */
+/** By convention, −1, or 255 beside class numbers such as 0, 1 and 2, marks pixels without a label. */
 function ignoredValue(rising: readonly number[]): number | undefined {
   if (rising.length < 3) return undefined
+  if (rising[0] === -1) return -1
   if (rising.includes(borderColour)) return borderColour
   return rising.at(-1) === 255 && rising.at(-2)! < Math.max(35, 2 * rising.length) ? 255 : undefined
 }

@@ -1,0 +1,93 @@
+/** Microscopes and satellites write TIFF files with floats, signed integers, infrared bands and stacks. sharp would cast them to a photo. */
+import { loadSharp } from '../../base/memory/optional-packages.ts'
+import { faultAt } from '../files/file-fault.ts'
+import { fieldOf, isTiff, withField } from './tiff-fields.ts'
+
+const tag = { extraSamples: 338, sampleFormat: 339 } as const
+const unsigned = 1
+/** Maps mark missing pixels with such values as −9999 and −32768. */
+const missingBelow = -9998
+
+/** The levels that become black and white. */
+export type LevelRange = readonly [black: number, white: number]
+
+/** The stored values of an upright image, with the channels of each pixel next to each other. */
+export interface Levels {
+  readonly data: Float32Array
+  readonly width: number
+  readonly height: number
+  readonly channels: 1 | 2 | 3 | 4
+}
+
+/** Undefined for an image of unsigned integers with at most 16 bits. @throws {DataError} for a stack of images */
+export async function wideLevels(content: Uint8Array, path: string): Promise<Levels | undefined> {
+  if (!isTiff(content)) return undefined
+  const sharp = await loadSharp()
+  const { depth, space, pages = 1, width, height } = await sharp(content).metadata()
+  // A smaller second page is only a preview.
+  const second = pages > 1 ? await sharp(content, { page: 1 }).metadata() : undefined
+  if (second?.width === width && second.height === height)
+    throw faultAt({ area: 'images', path }, 'the file is a stack', 'one image', `${pages} pages`, 'save each page as a file')
+  if (depth === 'uchar' || depth === 'ushort' || space.startsWith('lab')) return undefined
+  // sharp would cut off the negative values of 16 bits.
+  const isShort = depth === 'short'
+  const image = sharp(isShort ? withField(content, tag.sampleFormat, unsigned) : content, { ignoreIcc: true, autoOrient: true })
+  const raw = image.removeAlpha().pipelineColourspace(space).toColourspace(space).raw({ depth: 'float' })
+  const { data, info } = await raw.toBuffer({ resolveWithObject: true })
+  const values = new Float32Array(new Uint8Array(data).buffer)
+  return {
+    data: isShort ? values.map((value) => (value << 16) >> 16) : values,
+    width: info.width,
+    height: info.height,
+    channels: info.channels,
+  }
+}
+
+/** The lowest and the highest level, without those that mark a missing pixel. */
+export function rangeOf({ data }: Levels): LevelRange {
+  let [black, white] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
+  for (const level of data) {
+    if (!(level > missingBelow && Number.isFinite(level))) continue
+    if (level < black) black = level
+    if (level > white) white = level
+  }
+  return [black, white]
+}
+
+/**
+ * A file that sharp shows rightly. An ordinary image stays as it is.
+ * @param range - For {@link wideLevels}. `own` takes that of the image (default: they must look like those of a photo)
+ * @throws {DataError} if the levels need a range, or for a stack of images
+ */
+export async function asPhoto(content: Uint8Array, path: string, range?: LevelRange | 'own'): Promise<Uint8Array> {
+  if (!isTiff(content)) return content
+  const levels = await wideLevels(content, path)
+  if (!levels) return await withoutExtraBand(content)
+  if (range) return await scaled(levels, range === 'own' ? rangeOf(levels) : range)
+  // sharp takes colours from 0 to 1, and grey levels from 0 to 255.
+  const [lowest, highest] = rangeOf(levels)
+  const isPhoto = lowest >= 0 && (levels.channels === 1 ? highest <= 255 && (highest > 1 || highest === 0) : highest <= 1)
+  if (isPhoto && levels.channels > 1) return content
+  if (isPhoto) return await scaled(levels, [0, 255])
+  const got = `levels from ${Number(lowest.toPrecision(4))} to ${Number(highest.toPrecision(4))}`
+  throw faultAt(
+    { area: 'images', path },
+    'the image is no photo',
+    '8 or 16 bits',
+    got,
+    'convert it, or train --model media-cnn on such files',
+  )
+}
+
+async function scaled({ data, ...raw }: Levels, [black, white]: LevelRange): Promise<Uint8Array> {
+  const bytes = new Uint8ClampedArray(data.map((level) => (255 * (level - black)) / (white - black || 1)))
+  return await (await loadSharp())(bytes, { raw }).png({ compressionLevel: 0 }).toBuffer()
+}
+
+/** A second or fourth band is opacity only if the file says so. Aerial photos have infrared there. */
+async function withoutExtraBand(content: Uint8Array): Promise<Uint8Array> {
+  if (fieldOf(content, tag.extraSamples)[0] !== 0) return content
+  const image = (await loadSharp())(content, { ignoreIcc: true, autoOrient: true })
+  const { space } = await image.metadata()
+  return space === 'cmyk' ? content : await image.removeAlpha().toColourspace(space).png({ compressionLevel: 0 }).toBuffer()
+}
