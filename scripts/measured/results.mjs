@@ -34,7 +34,7 @@ export const results = {
   data: read('data', 'skylake'),
   encryption: read('allreduce', 'encryption-epyc-avx512'),
   faults: read('faults', 'skylake'),
-  forecast: read('forecast', 'epyc-avx2'),
+  forecast: read('forecast', 'skylake'),
   forecastM3: read('forecast', 'm3-skylake'),
   gpu: allOf('gpu'),
   jobs: allOf('jobs'),
