@@ -87,9 +87,12 @@ export function endDaemon(isDriverLost: boolean): void {
   if (process.env['SLURM_STEP_ID'] !== undefined || (name !== undefined && !isOurs)) return
   // The folder goes first, because a process inside `MPI_Init` ends with its daemon.
   const folder = process.env['PMIX_SERVER_TMPDIR'] ?? ''
-  if (sessionFolder.test(folder)) remove(folder)
+  const isOfSession = sessionFolder.test(folder)
+  if (isOfSession) remove(folder)
   // This also ends the shells. The system then sends SIGHUP to a worker that is frozen.
   ifAlive(() => endSession(daemon, true))
+  // A daemon that was still starting may have written into its folder meanwhile.
+  if (isOfSession) remove(folder)
 }
 
 /** Ends the daemons of Open MPI on this machine that have `mark` on their command line ({@link daemonMark}). */
