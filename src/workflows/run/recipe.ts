@@ -101,7 +101,7 @@ const nodes: Task = {
   async recipe(material, options) {
     const { nodeWorkload } = await import('../../experiments/workloads/node-workload.ts')
     const { edges, given, model } = material
-    // Each node is a case of its own, and its neighbours are meant to help.
+    // Each node is a separate case, and its neighbours are meant to help.
     const { rows, rule } = await rowsOf(material, { ...options, rowRules: { ...usualRowRules, choosesSplit: false } })
     return judged({ ...nodeWorkload(rows, edges!, options.id, { ...options, model: given ?? model }), hasProfile: true }, rule)
   },
