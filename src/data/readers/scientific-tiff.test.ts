@@ -5,8 +5,10 @@ import { callingThread } from '../splits/calling-thread.ts'
 
 const side = 64
 
+type ArrayType = { name: string; BYTES_PER_ELEMENT: number; from(values: number[]): { buffer: ArrayBuffer } }
+
 /** An uncompressed TIFF whose left, middle and right parts have the given pixels. */
-function tiff(Type, parts: number[][], { extraSample = 0, pages = 1 } = {}): Uint8Array {
+function tiff(Type: ArrayType, parts: number[][], { extraSample = 0, pages = 1 } = {}): Uint8Array {
   const bands = parts[0].length
   const pixels = Buffer.from(
     Type.from(Array.from({ length: side * side }, (_, at) => parts[Math.floor((3 * (at % side)) / side)]).flat()).buffer,
