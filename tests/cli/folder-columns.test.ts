@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { data } from '../../dist/index.js'
 import { parquet } from '../contracts/path-contract.ts'
 import { tempFolder } from '../temp-folder.ts'
 import { tutti } from './run-command.ts'
@@ -35,4 +36,12 @@ it('forecasts series whose names and times are folders', async () => {
   addDay(26)
   const { stdout, stderr } = await tutti('predict', out, table)
   expect(stdout, stderr).toContain('007,2024-01-27,5,')
+})
+
+it('reads a key as a category if only its first folders are numbers', async () => {
+  for (const shop of ['007', 'north']) {
+    mkdirSync(join(home, `mixed/shop=${shop}`), { recursive: true })
+    writeFileSync(join(home, `mixed/shop=${shop}/a.parquet`), parquet(1, 2))
+  }
+  expect((await data.readFile(join(home, 'mixed'))).categories![0]).toEqual(['007', 'north'])
 })

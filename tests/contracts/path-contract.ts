@@ -172,21 +172,24 @@ function testLakes(folderOf: FolderOf, readFile: ReadFile): void {
 
 function testPartitions(folderOf: FolderOf, readFile: ReadFile): void {
   it('of a partition follow the log above it', async () => {
-    const expected = { 'year=2024': [3], 'year=2024/*.parquet': [3], 'year=202[34]': [1, 3], 'year=2024/old.parquet': [2] }
+    const expected = { 'year=2024': [3], 'year=2024/*.parquet': [3], 'year=202[34]': [2023, 1, 2024, 3], 'year=2024/old.parquet': [2] }
     await expectValues(readFile, await folderOf(partitionedDelta), expected)
     await expectValues(readFile, await folderOf({ ...partitions, ...iceberg({ 'total-data-files': '3' }) }), { 'year=2023': [1] })
     for (const log of [hudi, iceberg({ 'total-data-files': '2' })])
       await expect(readFile(`${await folderOf({ ...partitions, ...log })}/year=2024`)).rejects.toThrow('table cannot be read')
   })
 
-  it('give the keys of their folders as columns, if an option names them', async () => {
+  it('give the keys of their folders as columns', async () => {
     const folder = await folderOf({
       'year=2023/shop=007/a.parquet': parquet(1, 2),
       'year=2023/shop=a%2Fb/a.parquet': parquet(3),
       'year=2024/shop=__HIVE_DEFAULT_PARTITION__/a.parquet': parquet(4),
     })
-    expect(await readFile(folder)).toMatchObject({ featureNames: ['x'], targetName: 'y' })
-    expect(await readFile(folder, { target: 'year', ignore: ['x'] })).toMatchObject({ featureNames: ['y'], classes: ['2023', '2024'] })
+    expect(await readFile(folder)).toMatchObject({ featureNames: ['year', 'shop', 'x'], targetName: 'y' })
+    expect(await readFile(folder, { target: 'year', ignore: ['x', 'shop'] })).toMatchObject({
+      featureNames: ['y'],
+      classes: ['2023', '2024'],
+    })
     const named = await readFile(folder, { numeric: ['year'], categorical: ['shop'] })
     expect(named).toMatchObject({ featureNames: ['year', 'shop', 'x'], targetName: 'y', categories: [null, ['007', 'a/b'], null] })
     expect([...named.features.values]).toEqual([2023, 0, 1, 2023, 0, 2, 2023, 1, 3, 2024, NaN, 4])

@@ -54,6 +54,12 @@ export function varyingKeys(reader: string, files: readonly string[], options: T
   )
 }
 
+/** The keys that are numbers in some folders and words in others. The first files alone would make them columns of numbers. */
+export function mixedKeys(reader: string, files: readonly string[], keys: readonly string[]): string[] {
+  const all = keys.length > 0 && hasFolderColumns(reader) ? files.map(folderValues) : []
+  return keys.filter((key) => new Set(all.flatMap((each) => each.get(key) ?? []).map((value) => Number.isNaN(Number(value)))).size > 1)
+}
+
 /** Puts the named keys in front of the columns of a file, so that the default target stays the same. */
 export function withFolderColumns(file: ColumnFile, path: string, options: SelectingOptions): ColumnFile {
   const texts = [options.categorical, options.text, options.keys].flat()

@@ -11,7 +11,7 @@ import { type ReadContext, splitContext } from '../read-context.ts'
 import { remoteKind, withAddresses } from '../remote/remote-source.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { findReader } from './find-reader.ts'
-import { folderFault, folderNotes, varyingKeys, withoutKeys } from './folder-columns.ts'
+import { folderFault, folderNotes, mixedKeys, varyingKeys, withoutKeys } from './folder-columns.ts'
 import type { IdxOptions } from './idx.ts'
 import { readerById, readers, type ReaderId, type ReaderOptions } from './index.ts'
 import type { LibsvmOptions } from './libsvm.ts'
@@ -171,7 +171,15 @@ function withDefaults<O extends TableOptions>(reader: string, options: O, files:
   if (options.lenient) return options
   const folderColumns = options.folderColumns ?? varyingKeys(reader, files, options)
   const ignore = options.ignore && withoutKeys(reader, files, options.ignore)
-  return { ...options, ...(ignore && { ignore }), detect: options.detect ?? 'full', ...(folderColumns.length > 0 && { folderColumns }) }
+  const mixed = mixedKeys(reader, files, folderColumns)
+  const texts = mixed.length > 0 && { categorical: [...(options.categorical ?? []), ...mixed] }
+  return {
+    ...options,
+    ...texts,
+    ...(ignore && { ignore }),
+    detect: options.detect ?? 'full',
+    ...(folderColumns.length > 0 && { folderColumns }),
+  }
 }
 
 /** Reads the files of `parts`, or else `path`, with options that have been checked. */
