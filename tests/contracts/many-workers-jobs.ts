@@ -1,6 +1,6 @@
 /** For each system, a short job with enough rows, layers, columns or tasks for 32 workers. */
 import type { WorkloadOptions } from '../../dist/experiments/workloads/run.js'
-import type { Dataset } from '../../dist/index.js'
+import { type Dataset, optim } from '../../dist/index.js'
 import type { AnySystem } from 'tutti/systems'
 
 export interface Job extends WorkloadOptions {
@@ -75,7 +75,8 @@ const ofSystems: Readonly<Record<string, Job>> = {
   diloco: replicas({ innerSteps: 2 }),
   downpour: replicas({ fetchEvery: 2, pushEvery: 2 }),
   detsgrad: replicas({ threshold: 0 }),
-  goyal: growingBatch,
+  // The usual learning rate, times 32 workers, would make the loss explode within the two steps.
+  goyal: { ...growingBatch, train: { ...growingBatch.train, optimizer: optim.sgd({ learningRate: 0.001, momentum: 0.9 }) } },
   lars: growingBatch,
   plx: embeddings,
   drps: { ...embeddings, systemOptions: { batches: 2 } },

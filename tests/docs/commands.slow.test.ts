@@ -36,6 +36,7 @@ const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/ --device gpu/, "needs XLA's plugin; tests/device runs such commands"],
   [/ --remove-kits/, 'would delete the kits of this account; tests/ssh/kits.release.test.ts runs it'],
   [/ --data clips |annotations\.json --model hf:/, 'needs ffmpeg, or a ResNet with all stages; tests/cli/media.test.ts runs such commands'],
+  [/^tutti clean /, 'needs the files of an earlier version; tests/released/clean.slow.test.ts runs such commands'],
   [/^tutti data fetch /, 'downloads'],
   [/^tutti install /, 'downloads; tests/install runs such commands'],
   [/^tutti stream .*(--follow|amqp:)|\| tutti stream /, 'never ends; tests/stream and tests/cli/stream.test.ts run such sources'],

@@ -121,7 +121,7 @@ async function writePictures(): Promise<void> {
     mkdirSync(join('pets', kind), { recursive: true })
     for (const number of [1, 2, 3]) {
       const picture = sharp({ create: { width: 80, height: 70, channels: 3, background } })
-      await picture.jpeg().toFile(join('pets', kind, `${number}.jpg`))
+      await picture.jpeg({ quality: 80 + number }).toFile(join('pets', kind, `${number}.jpg`))
     }
   }
 }

@@ -52,7 +52,7 @@ it('leaves out the same files as data.readFile, also if a whole split is broken,
   expect(stderr).toMatch(/deeper folders, such as blue\/thumbnails/)
   expect(stderr).toContain('the model gets a new head')
   const report = readFileSync(join(folder, 'of-untidy/report.html'), 'utf8')
-  expect(report).toContain('data:image/jpeg')
+  expect(report).not.toContain('data:image/jpeg')
   expect(report).toContain(`learned from ${read.rows} files`)
 })
 

@@ -158,7 +158,7 @@ describe('tutti predict with a model that reads texts', () => {
   new TrainedModel(mlp, Object.fromEntries(mlp.parameters.map(({ name }) => [name, Float32Array.of(1)]))).save(plain)
 
   it.each([
-    [['predict', bert], "missing required argument 'files'"],
+    [['predict', bert], 'expected a file after the model'],
     [['predict', bert, table, '--keep', 'review'], 'expected one column, got id, review, n (name it with --text)'],
     [['predict', bert, table, '--text', 'reviw'], "did you mean 'review'?"],
     [['predict', bert, lines, '--keep', 'id'], 'lines.txt has no columns'],
