@@ -55,7 +55,7 @@ describe.skipIf(skipsBrowser)('the report of a fit in a browser', () => {
     expect(await page.content()).not.toMatch(/NaN|undefined|Infinity/)
     const charts = await page.locator('svg > title').allTextContents()
     expect(await page.locator('figcaption').count()).toBe(charts.length)
-    const text = await page.locator('main').innerText()
+    const text = await page.locator('body').innerText()
     expect(problems).toEqual([])
     await page.close()
     return { charts, text }

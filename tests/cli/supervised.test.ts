@@ -94,7 +94,9 @@ describe('the number of workers', slow, () => {
   it('stays the same after a search restarts', release, async () => {
     const flags = '--trials 3 --workers 2 --fault crash:0@10 --restarts 1'.split(' ')
     const out = newFolder()
-    expect((await tutti('fit', table, ...flags, '--out', out)).stderr).toContain('continuing with 2 workers')
+    const { exitCode, stderr } = await tutti('fit', table, ...flags, '--out', out)
+    expect(stderr).toContain('continuing with 2 workers')
+    expect(exitCode, stderr).toBe(0)
     expect(textIn(out, 'report.html')).toContain('Rank 0 lost (')
   })
 })

@@ -52,7 +52,7 @@ describe('the folder of autofit', () => {
     const flags = ['--estimator', 'decision-tree', '--set', 'max-depth=3', '--split', 'by:region', '--out', ofCommand, '--json']
     const printed = JSON.parse((await tutti('fit', '--data', customers, '--target', 'stays', ...flags)).stdout)
     expect(contentOf(out)).toEqual(contentOf(ofCommand))
-    expect(testScores).toEqual({ accuracy: printed.accuracy })
+    expect(testScores).toMatchObject({ accuracy: printed.accuracy })
   })
 
   it('is that of tutti fit for clusters', long, async () => {

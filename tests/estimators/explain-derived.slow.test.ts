@@ -22,7 +22,7 @@ it.each([
   ['linear', { estimators: ['logistic-regression'], trials: 1, ensemble: false }],
   ['treeshap', { estimators: ['hist-gradient-boosting'], trials: 1, ensemble: false }],
 ] as const)('%s adds up for %j', slowSample(0), async (method, options) => {
-  const fitted = await autofit(table, { ...options, workers: 1, refit: false })
+  const fitted = await autofit(table, { ...options, workers: 1, refit: false, split: 'random' })
   const { rows, unit } = await fitted.explain(data.take(table, 3), { method, maxEvaluations: 500 })
   for (const [row, { base, prediction, probability, contributions }] of rows.entries()) {
     expect(contributions.map(({ column }) => column)).toEqual(['ordered', 'shipped', 'shop', 'comment', 'gift'])
