@@ -188,7 +188,7 @@ describe('untidy parts', () => {
 
 describe('paths on a disk', () => {
   testPaths(folderOf, async (path, options) => {
-    const dataset = await readFile(path, options)
+    const dataset = await readFile(path, options, { isForUser: true })
     if (partFiles(path)?.[0].endsWith('.parquet')) {
       expect(await estimateRows(path)).toBe(dataset.rows)
       await expectRange(dataset, dataset.rows - 1, dataset.rows)
