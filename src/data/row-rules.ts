@@ -32,6 +32,8 @@ export interface RowRules {
   readonly dropsPaths: boolean
   /** Whether a text encoder is read with only its basic settings. */
   readonly hasBasicEncoder: boolean
+  /** Whether the nodes of a graph get a share for every class, however many there are, and no scores from their columns. */
+  readonly hasBasicNodeFeatures: boolean
 }
 
 /** The rules of a new run. To add one, also give its former value to stored runs, in `stored/row-rules.ts`. */
@@ -52,4 +54,5 @@ export const usualRowRules: RowRules = {
   choosesSplit: true,
   dropsPaths: true,
   hasBasicEncoder: false,
+  hasBasicNodeFeatures: false,
 }

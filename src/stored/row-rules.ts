@@ -17,6 +17,7 @@ export const rulesOf050 = {
   choosesSplit: false,
   dropsPaths: false,
   hasBasicEncoder: false,
+  hasBasicNodeFeatures: true,
 }
 
 export const rulesOf040 = {

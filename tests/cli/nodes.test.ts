@@ -67,3 +67,33 @@ it.each(['unknown', '-1'])('never learns the mark %s as a class', slow, async (m
   await tutti(...run, advice)
   expect((await tutti('predict', `${out}${mark}`, marked, '--keep', 'id')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
 })
+
+/** The accuracy on the nodes that have no class in the table. */
+async function accuracyOn(rows: readonly object[], links: readonly number[][], classOf: (node: number) => string): Promise<number> {
+  const table = data.fromRecords(rows, { target: 'club', unlabelled: 'keep' })
+  const run = join(folder, `few-${random.integer(1e9)}`)
+  await runWorkload(table, { edges: await data.readEdges(links), workers: 1, out: run })
+  await using model = loadModel(run)
+  const unknown = upTo(rows.length).filter((node) => !('club' in rows[node]!))
+  const answers = await model.predictRows(unknown.map((id) => ({ id })))
+  return answers.filter(({ prediction }, at) => prediction === classOf(unknown[at]!)).length / unknown.length
+}
+
+it.each([
+  ['alike', 3, 0.2],
+  ['not alike', 1, 0.6],
+])('learns from 30 known nodes with words, if neighbours are %s', slow, async (_, step, ownShare) => {
+  const links = upTo(900).map((at) => [at % 600, (at + (at % 5 ? step : 1) * (1 + random.integer(199))) % 600])
+  const rows = upTo(600).map((id) => {
+    const words = upTo(10).map(() => (random.uniform() < ownShare ? 3 * random.integer(15) + (id % 3) : random.integer(200)))
+    const counts = Object.fromEntries(upTo(200).map((word) => [`w${word}`, Number(words.includes(word))]))
+    return { id, ...counts, ...(id < 30 && { club: clubs[id % 3] }) }
+  })
+  expect(await accuracyOn(rows, links, (node) => clubs[node % 3]!)).toBeGreaterThan(0.85)
+})
+
+it('finds 300 classes, which share the places of 64', slow, async () => {
+  const links = upTo(12_000).map((at) => [at % 3000, (at + 300 * (1 + random.integer(9))) % 3000])
+  const rows = upTo(3000).map((id) => ({ id, ...(id < 2400 && { club: `c${id % 300}` }) }))
+  expect(await accuracyOn(rows, links, (node) => `c${node % 300}`)).toBeGreaterThan(0.95)
+})

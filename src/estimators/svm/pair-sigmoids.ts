@@ -8,7 +8,7 @@ import { fitSigmoid, type Sigmoid, sigmoidAt } from '../ensemble/calibration/sig
 import { deciderOf, type KernelMachine, pairsOf } from '../../systems/svm/parts/kernel-machine.ts'
 import type { Doubles } from '../doubles.ts'
 import { blocksOf } from '../matrix.ts'
-import { solvePositive } from '../../systems/shared/solve-positive.ts'
+import { solvePositive } from '../../base/solve-positive.ts'
 
 const foldCount = 5
 const foldStream = 49

@@ -10,7 +10,8 @@ import { upTo } from '../../base/up-to.ts'
 import { note } from '../../base/warn.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { Graph } from '../../data/graphs/graph.ts'
-import { nodeFeatures, type NodeValues, numNodeFeatures } from '../../data/graphs/node-features.ts'
+import { fewPerClass, type NodeFeatures, nodeFeatures, planFeatures } from '../../data/graphs/node-features.ts'
+import type { NodeValues } from '../../data/graphs/node-values.ts'
 import { nodeName } from '../../data/graphs/read-nodes.ts'
 import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
@@ -18,7 +19,7 @@ import { OrdinalEncoder } from '../../data/preprocessing/ordinal-encoder.ts'
 import { withoutColumn } from '../../data/rows/without-column.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
-import { dense, dropout, embedding, flatten, relu } from '../../nn/layers/index.ts'
+import { add, dense, dropout, embedding, flatten, relu, scale, slice } from '../../nn/layers/index.ts'
 import { model } from '../../nn/model.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
@@ -32,6 +33,8 @@ import { rowRulesOf } from '../../run/launch/same-rows.ts'
 const defaults = ownDefaults.nodes
 /** A row has the number of its node as float32. */
 const mostNodes = 2 ** 24 - 1
+/** The scores estimate shares. This factor turns them into logits. */
+const logitsPerScore = 10
 
 /** The column with the names of the nodes. */
 export const nodeColumnOf = (names: readonly string[]): string | undefined =>
@@ -58,8 +61,12 @@ export function nodeWorkload(
   const [labels, testLabels] = labelsOf(sets, nodesOfSets, names.length + 1)
   // The last node has no edges, and stands for all unknown ones.
   const graph = new Graph(names.length + 1, edges.features.values as Int32Array)
-  const own = ownColumns(sets, nodesOfSets, featureNames.indexOf(column), graph.numNodes, rowRulesOf(resume))
-  const features = nodeFeatures(graph, labels!, classes.length, own, seed)
+  const rules = rowRulesOf(resume)
+  const prepared = preparedColumns(sets, featureNames.indexOf(column), rules)
+  const numKnown = labels!.filter((label) => label >= 0).length
+  const plan = planFeatures(classes.length, prepared[0] ? widthOf(prepared[0]) : 0, numKnown, rules.hasBasicNodeFeatures)
+  requireMemory(3 * 4 * graph.numNodes * plan.width, `the features of ${counted(names.length, 'node')}`, undefined, 'ignore some columns')
+  const features = nodeFeatures(graph, { train: labels!, test: testLabels }, ownColumns(prepared, nodesOfSets, graph.numNodes), plan, seed)
 
   function rowsOf(of: Int32Array, test?: Dataset): Dataset | undefined {
     const nodes = upTo(names.length).filter((node) => of[node]! >= 0)
@@ -72,7 +79,7 @@ export function nodeWorkload(
   }
   const data = rowsOf(labels!, testLabels && rowsOf(testLabels))!
   const prepare = new OrdinalEncoder({ categories: [names], unknownValue: names.length, encodedMissingValue: names.length })
-  const network = nodeNetwork(features, hidden, classes.length)
+  const network = nodeNetwork(features, hidden, classes.length, numKnown)
   const { learningRate, weightDecay, batchRows, steps, epochs } = defaults
   const globalBatchSize = Math.min(batchRows, data.rows)
   const workload = ownWorkload(id, table, system, {
@@ -149,24 +156,20 @@ function labelsOf(sets: readonly Dataset[], nodesOfSets: readonly number[][], nu
   return all
 }
 
-/** The other columns of the table, after the automatic preprocessing. A node without a row has zeros. */
-function ownColumns(
-  sets: readonly Dataset[],
-  nodesOfSets: readonly number[][],
-  place: number,
-  numNodes: number,
-  rules: RowRules,
-): NodeValues {
+/** The other columns of the table, after the automatic preprocessing. */
+function preparedColumns(sets: readonly Dataset[], place: number, rules: RowRules): Dataset[] {
   // An encoding of the target would carry the label of a node to its neighbours and back.
   const tables =
     widthOf(sets[0]!) > 1
       ? sets.map((set) => changeDataset(withoutColumn(set, place), { target: undefined, classes: undefined, test: undefined }))
       : []
   const preparation = tables[0] && automaticPreparation(tables[0], 'scaled', undefined, null, rules).fit(tables[0])
-  const prepared = tables.map((rows) => preparation!.transform(rows))
+  return tables.map((rows) => preparation!.transform(rows))
+}
+
+/** A node without a row has zeros. */
+function ownColumns(prepared: readonly Dataset[], nodesOfSets: readonly number[][], numNodes: number): NodeValues {
   const width = prepared[0] ? widthOf(prepared[0]) : 0
-  const bytes = 4 * numNodes * numNodeFeatures(sets[0]!.classes!.length, width)
-  requireMemory(3 * bytes, `the features of ${counted(numNodes - 1, 'node')}`, undefined, 'ignore some columns')
   const values = new Float32Array(numNodes * width)
   for (const [at, { features }] of prepared.entries()) {
     const cells = features.values
@@ -177,11 +180,20 @@ function ownColumns(
   return { width, values: values.map((value) => scale * value) }
 }
 
-function nodeNetwork({ width, values }: NodeValues, hidden: readonly number[], classes: number): TrainedModel {
+function nodeNetwork(
+  { width, values, areScoresBest }: NodeFeatures,
+  hidden: readonly number[],
+  classes: number,
+  numKnown: number,
+): TrainedModel {
   const network = model('node-classifier', { node: [1] }, ({ node }) => {
     const features = flatten(embedding(node.builder.add('toInt', [node], {}), values.length / width, width, { name: 'nodes' }))
     const last = hidden.reduce((h, units) => dropout(relu(dense(h, units)), defaults.dropout), features)
-    return dense(last, classes, { name: 'head' })
+    const logits = dense(last, classes, { name: 'head' })
+    if (!areScoresBest) return logits
+    // The network would learn few nodes by heart, so they allow only small corrections of the scores.
+    const correction = (numKnown / (fewPerClass * classes)) ** 2
+    return add(scale(slice(features, 1, 0, classes), logitsPerScore), scale(logits, correction))
   })
   return new TrainedModel(network, { 'nodes.weight': values }).freeze('nodes.weight')
 }

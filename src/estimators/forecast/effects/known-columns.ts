@@ -3,7 +3,7 @@
  * change of the columns, so the level and the season cancel out.
  */
 import { dot } from '../../../base/sums.ts'
-import { solvePositive } from '../../../systems/shared/solve-positive.ts'
+import { solvePositive } from '../../../base/solve-positive.ts'
 import { meanOver, type Past, quantileOver, weekOf } from '../past.ts'
 
 /** Each value is its plain value × its factor + its shift. */

@@ -4,7 +4,7 @@ import type { MixtureArrays } from '../../../base/kernels/mixture.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import type { State } from '../../../engine/roles/role.ts'
-import { solvePositive } from '../../shared/solve-positive.ts'
+import { solvePositive } from '../../../base/solve-positive.ts'
 
 export const covarianceTypes = ['full', 'tied', 'diag', 'spherical'] as const
 

@@ -1,6 +1,6 @@
 import { farColumnsOf } from './far-columns.ts'
 import { straighten } from '../../decomposition/parts/straighten.ts'
-import { solvePositive } from '../../shared/solve-positive.ts'
+import { solvePositive } from '../../../base/solve-positive.ts'
 import { layOutEigen, symmetricEigen } from '../../decomposition/parts/symmetric-eigen.ts'
 import { workbench } from '../../../data/metrics/workbench.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'

@@ -1,5 +1,5 @@
 import type { F64 } from '../../../base/memory/dtype.ts'
-import { solvePositive } from '../../shared/solve-positive.ts'
+import { solvePositive } from '../../../base/solve-positive.ts'
 
 /** ½δᵀHδ + gᵀδ + λ₁|w + δ|₁. The last unknown is not penalised. */
 export interface PenalisedQuadratic {

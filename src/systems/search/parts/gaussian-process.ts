@@ -2,7 +2,7 @@
  * Gaussian-process regression on the points of a search space, with a Matérn-5/2 kernel function and one length scale per axis.
  * @see Rasmussen, Williams, Gaussian processes for machine learning, 2006, algorithm 2.1 and equation 5.9
  */
-import { solvePositive } from '../../shared/solve-positive.ts'
+import { solvePositive } from '../../../base/solve-positive.ts'
 import type { Axis } from './space.ts'
 
 type Point = readonly number[]

@@ -3,7 +3,7 @@ import { gramScratchBytes } from '../../../base/kernels/scratch.ts'
 import { mostTogether } from '../../../base/kernels/svm.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { workbench } from '../../../data/metrics/workbench.ts'
-import { solvePositive } from '../../shared/solve-positive.ts'
+import { solvePositive } from '../../../base/solve-positive.ts'
 import type { KernelValues } from './kernel.ts'
 
 /** The subproblem of a working set. Its arrays lie where the kernel `movePairs` expects them. */
