@@ -45,6 +45,13 @@ describe('spoken words', () => {
     expect(notes.join()).toContain('y.wav')
   })
 
+  it('are served within a budget of sound for each request', async () => {
+    const post = await server('of-words')
+    const sixMinutes = Buffer.from(wav(new Float32Array(360 * 8000), { rate: 8000, bits: 8 })).toString('base64')
+    expect(await post([sixMinutes, sixMinutes])).toMatchObject({ status: 400, error: expect.stringContaining('600 seconds of sound') })
+    expect(await post([sixMinutes])).toMatchObject({ status: 200, rows: 1 })
+  })
+
   it('come from a table with its other columns, from a script, and from folders', async () => {
     const { predictions } = await result('predict @of-words @words/list.csv --keep sentence')
     expect(predictions).toHaveLength(40)

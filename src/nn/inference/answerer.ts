@@ -19,6 +19,7 @@ import type { JoinedPart } from '../join-inputs.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { type DeviceChoice, requireDeviceChoice } from '../device-choice.ts'
+import type { RequestBudget } from '../../data/request-budget.ts'
 import type { Decoded } from '../../data/media/inputs/input-kind.ts'
 
 /** A row is a list of numbers. */
@@ -119,6 +120,7 @@ export interface AnswerOptions {
   readonly form?: 'raw' | 'detailed' | undefined
   /** The lowest score of a box. */
   readonly minScore?: number | undefined
+  readonly budget?: RequestBudget | undefined
 }
 
 export interface Answerer {

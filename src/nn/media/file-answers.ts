@@ -16,6 +16,7 @@ import { BrokenFiles } from '../../data/readers/image-file.ts'
 import type { AnswerOptions, MediaBlock, ValueBlock } from '../inference/answerer.ts'
 import type { AnsweredFile, Answers } from '../inference/prediction.ts'
 import { availableCores } from '../../base/memory/machine.ts'
+import { takeTurn } from '../runtime/turn.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** The number of files that are in memory at once, unless a GPU computes them. */
@@ -62,13 +63,13 @@ export function fittingOf({ target }: Media, form: AnswerOptions['form']): Fitti
 export async function answerFiles(
   { files, skipsBroken, decoded: ahead = [] }: Omit<MediaBlock, 'rows'>,
   media: Media,
-  { form, minScore, gpuRows }: AnswerOptions & { readonly gpuRows?: number | undefined },
+  { form, minScore, gpuRows, budget }: AnswerOptions & { readonly gpuRows?: number | undefined },
   notes: RowNotes,
   compute: (rows: Float32Array) => Promise<Float32Array>,
 ): Promise<Answers> {
   const { input, target } = media
   const interpret = target && form !== 'raw' ? targetKinds[target.kind].decode : undefined
-  const decode = fileDecoder(input, fittingOf(media, form))
+  const decode = fileDecoder(input, fittingOf(media, form), budget)
   const decodeAt = async (at: number): Promise<Decoded> => ahead[at] ?? (await withRow(files[at]!, () => decode(files[at]!)))
   // A GPU leaves the cores idle, so the decoder may use all its threads.
   const [groupRows, atOnce] = gpuRows === undefined ? [usualGroupRows, filesAtOnce] : [gpuRows, Math.max(filesAtOnce, availableCores())]
@@ -85,6 +86,7 @@ export async function answerFiles(
     const outputs: Float32Array[] = []
     const allParts = rows.flatMap(({ parts }) => parts)
     for (const parts of inGroups(allParts, groupRows)) {
+      await takeTurn(budget?.signal)
       const all = await compute(networkInput(parts))
       const width = all.length / parts.length
       outputs.push(...parts.map((_, row) => all.subarray(row * width, (row + 1) * width)))

@@ -1,112 +1,103 @@
 /** An HTTP server for routes that answer with JSON. A request that fails gets a status and one line, and affects no other. */
-import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { unescape as unescaped } from 'node:querystring'
+import type { IncomingHttpHeaders } from 'node:http'
+import { Worker } from 'node:worker_threads'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
-import { brief } from '../../../base/text/fault-text.ts'
-import { formatBytes } from '../../../base/text/format.ts'
 import { asErrorOf } from '../../../workflows/flags.ts'
 
+/** @param signal - Is aborted when the client has gone */
+export type Action = (body: Buffer, headers: IncomingHttpHeaders, signal: AbortSignal) => unknown
+
 /** The keys have a method and a path, such as `POST /predict`. */
-export type Routes = Readonly<Record<string, (body: Buffer, request: IncomingMessage) => unknown>>
-
-const mostBodyBytes = 2 ** 24
-/** The bodies of all open requests together. A small one is accepted anyway, so that large ones cannot lock it out. */
-const [mostOpenBytes, smallBytes] = [16 * mostBodyBytes, 2 ** 18]
-/** The time in which a whole request must arrive. */
-const sendingMs = 70_000
-/** After a signal, clients have this long to finish their requests. Kubernetes kills a process after 30 s. */
-const closingMs = 25_000
-/** Load balancers keep a connection for 60 s, and report an error if the server closes it first. */
-const keepAliveMs = 65_000
-
-class Refusal extends Error {
-  readonly status: number
-
-  constructor(status: number, message: string) {
-    super(message)
-    this.status = status
-  }
+export interface Routes {
+  /** The answers that never change. */
+  readonly facts: Readonly<Record<string, object>>
+  readonly actions: Readonly<Record<string, Action>>
 }
+
+export interface HttpSetup extends Pick<Routes, 'facts'> {
+  readonly host: string
+  readonly port: number
+  readonly actions: readonly string[]
+}
+
+export interface Reply {
+  readonly status: number
+  readonly body: string | Uint8Array
+}
+
+interface Request {
+  readonly id: number
+  readonly route: string
+  readonly headers: IncomingHttpHeaders
+  readonly body: Uint8Array
+}
+
+export type FromClients =
+  | { readonly kind: 'listening'; readonly port: number }
+  | { readonly kind: 'failed'; readonly cause: string }
+  | ({ readonly kind: 'request' } & Request)
+  | { readonly kind: 'gone'; readonly id: number }
+  | { readonly kind: 'closed' }
+
+export type ToClients = ({ readonly kind: 'reply'; readonly id: number } & Reply) | { readonly kind: 'close' }
+
+const utf8 = new TextEncoder()
 
 /**
  * Disposing the result finishes the open requests.
  * @param onFault - Receives the errors that are not the fault of a request
  */
 export async function startServer(
-  routes: Routes,
+  { facts, actions }: Routes,
   { host, port }: { readonly host: string; readonly port: number },
   onFault: (error: unknown) => void,
 ): Promise<AsyncDisposable & { readonly url: string }> {
-  const open = { bytes: 0 }
-  async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const own = { bytes: 0 }
-    let [status, text] = [200, '']
+  const workerData: HttpSetup = { host, port, facts, actions: Object.keys(actions) }
+  const thread = new Worker(new URL('./http-thread.js', import.meta.url), { workerData, execArgv: [] })
+  const tell = (message: ToClients, transfer: ArrayBuffer[] = []): void => thread.postMessage(message, transfer)
+  const running = new Map<number, AbortController>()
+
+  async function handle({ id, route, headers, body }: Request): Promise<void> {
+    const { signal } = running.getOrInsertComputed(id, () => new AbortController())
+    let status = 200
+    let text: string
     try {
-      const route = routeOf(routes, request)
-      text = JSON.stringify(await route(await readBody(request, own, open), request))
+      text = JSON.stringify(await actions[route]!(Buffer.from(body.buffer), headers, signal))
     } catch (thrown) {
       const error = asErrorOf('serve', thrown)
-      status = error instanceof Refusal ? error.status : error instanceof TuttiError && error.isUsage ? 400 : 500
+      status = signal.aborted || (error instanceof TuttiError && error.isUsage) ? 400 : 500
       if (status === 500) onFault(error)
       text = JSON.stringify({ error: status === 500 ? 'serve: internal error (see the log of the server)' : (error as Error).message })
     }
-    open.bytes -= own.bytes
-    if (!server.listening) response.setHeader('connection', 'close')
-    response.writeHead(status, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }).end(text)
+    running.delete(id)
+    const bytes = utf8.encode(text)
+    tell({ kind: 'reply', id, status, body: bytes }, [bytes.buffer])
   }
-  const server = createServer(
-    { keepAliveTimeout: keepAliveMs, requestTimeout: sendingMs },
-    (request, response) => void handle(request, response).catch(onFault),
-  )
-  await once(server.listen(port, host), 'listening').catch(({ code }: NodeJS.ErrnoException) => {
-    const fix = code === 'EADDRINUSE' || code === 'EACCES' ? 'choose another --port' : 'check --host'
-    throw new ConfigError(`serve: cannot listen on ${host}:${port} — expected a free port of this machine, got ${code} (${fix})`)
+
+  const started = Promise.withResolvers<number>()
+  const closed = Promise.withResolvers<void>()
+  let isListening = false
+  thread.on('message', (message: FromClients) => {
+    if (message.kind === 'request') handle(message).catch(onFault)
+    else if (message.kind === 'gone') running.get(message.id)?.abort()
+    else if (message.kind === 'listening') started.resolve(message.port)
+    else if (message.kind === 'closed') closed.resolve()
+    else if (isListening) onFault(new Error(`serve: a connection failed with ${message.cause}`))
+    else started.reject(cannotListen(host, port, message.cause))
   })
-  server.on('error', onFault)
-  return {
-    url: `http://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
-    async [Symbol.asyncDispose]() {
-      const late = setTimeout(() => server.closeAllConnections(), closingMs)
-      await once(server.close(), 'close')
-      clearTimeout(late)
-    },
-  }
+  await using stack = new AsyncDisposableStack()
+  stack.defer(async () => void (await thread.terminate()))
+  const url = `http://${host.includes(':') ? `[${host}]` : host}:${await started.promise}`
+  isListening = true
+  stack.defer(async () => {
+    tell({ kind: 'close' })
+    await closed.promise
+    for (const work of running.values()) work.abort()
+  })
+  return Object.assign(stack.move(), { url })
 }
 
-function routeOf(routes: Routes, { method, url = '' }: IncomingMessage): Routes[string] {
-  const path = unescaped(url.split('?')[0]!).replace(/(?<=[^/])\/$/, '')
-  // Probes add parameters to get past caches. Those of a prediction would be options without an effect.
-  if (method === 'POST' && /\?./.test(url))
-    throw new Refusal(400, 'serve: the address has parameters — expected none (give options to tutti serve)')
-  const route = routes[`${method === 'HEAD' ? 'GET' : method} ${path}`]
-  if (route) return route
-  const known = Object.keys(routes)
-  const other = known.find((each) => each.endsWith(` ${path}`))
-  if (other) throw new Refusal(405, `serve: wrong method — expected ${other}, got ${method}`)
-  throw new Refusal(404, `serve: unknown path ${brief(path)} — expected one of ${known.join(', ')}`)
-}
-
-/** The rest of a refused body is read and dropped, because many clients send all of it before they read the answer. */
-function readBody(request: IncomingMessage, own: { bytes: number }, open: { bytes: number }): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const { 'content-length': length = 0, 'content-encoding': encoding = 'identity' } = request.headers
-    const tooLarge = () =>
-      new Refusal(413, `serve: the body is too large — expected at most ${formatBytes(mostBodyBytes)} (send fewer rows)`)
-    if (Number(length) > mostBodyBytes) throw tooLarge()
-    if (encoding !== 'identity') throw new Refusal(415, 'serve: the body is compressed — expected no Content-Encoding')
-    const pieces: Buffer[] = []
-    function onData(piece: Buffer): void {
-      own.bytes += piece.length
-      open.bytes += piece.length
-      if (own.bytes <= (open.bytes <= mostOpenBytes ? mostBodyBytes : smallBytes)) return void pieces.push(piece)
-      request.off('data', onData)
-      pieces.length = 0
-      reject(own.bytes > mostBodyBytes ? tooLarge() : new Refusal(503, 'serve: too many large requests are open (try again)'))
-    }
-    request.on('data', onData)
-    request.on('end', () => resolve(Buffer.concat(pieces)))
-    request.on('error', () => reject(new Refusal(400, 'serve: the request is incomplete')))
-  })
+function cannotListen(host: string, port: number, code: string): ConfigError {
+  const fix = code === 'EADDRINUSE' || code === 'EACCES' ? 'choose another --port' : 'check --host'
+  return new ConfigError(`serve: cannot listen on ${host}:${port} — expected a free port of this machine, got ${code} (${fix})`)
 }

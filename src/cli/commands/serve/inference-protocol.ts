@@ -6,13 +6,14 @@ import { randomUUID } from 'node:crypto'
 import { DataError } from '../../../base/errors.ts'
 import { packageVersion } from '../../../base/files/versions.ts'
 import { brief, faultText, listed } from '../../../base/text/fault-text.ts'
-import type { Routes } from './http-server.ts'
+import type { Action, Routes } from './http-server.ts'
 import { isObject, parseBody, requireFewRows } from './request-rows.ts'
 import type { RequestForm } from './request-form.ts'
 
 /** Answers the rows of one request. */
 export type AnswerRows = (
   rows: readonly unknown[],
+  signal?: AbortSignal,
 ) => Promise<{ readonly predictions: readonly object[]; readonly notes: readonly string[] }>
 
 /** @param sample - A prediction, which shows the outputs of the model */
@@ -24,26 +25,27 @@ export function inferenceRoutes(form: RequestForm, answer: AnswerRows, name: str
     inputs: form.inputs.map((input) => ({ name: input.name, datatype: input.isText ? 'BYTES' : 'FP64', shape: [-1, input.width] })),
     outputs: (sample ? outputsOf([sample]) : []).map(({ data: _, shape, ...output }) => ({ ...output, shape: [-1, shape[1]] })),
   }
-  const infer: Routes[string] = async (body, { headers }) => {
+  const infer: Action = async (body, headers, signal) => {
     const end = Number(headers['inference-header-content-length'] ?? body.length)
     const request = parseBody(body.subarray(0, end))
     if (!isObject(request) || !Array.isArray(request['inputs'])) throw fault('the request cannot be read', 'an object with inputs', 'none')
-    const { predictions, notes } = await answer(rowsOf(request['inputs'], body.subarray(end), form))
+    const { predictions, notes } = await answer(rowsOf(request['inputs'], body.subarray(end), form), signal)
     const id = typeof request['id'] === 'string' ? request['id'] : randomUUID()
     const parameters = notes.length > 0 ? { notes: notes.join('; ') } : undefined
     return { model_name: name, model_version: '1', id, parameters, outputs: chosen(outputsOf(predictions), request['outputs']) }
   }
-  const ofModel = [`/v2/models/${name}`, `/v2/models/${name}/versions/1`].flatMap((path) => [
-    [`GET ${path}`, () => metadata],
-    [`GET ${path}/ready`, () => ({ name, ready: true })],
-    [`POST ${path}/infer`, infer],
-  ])
-  return {
-    'GET /v2': () => ({ name: 'tutti', version: packageVersion(), extensions: [] }),
-    'GET /v2/health/live': () => ({ live: true }),
-    'GET /v2/health/ready': () => ({ ready: true }),
-    ...Object.fromEntries(ofModel),
+  const facts: Record<string, object> = {
+    'GET /v2': { name: 'tutti', version: packageVersion(), extensions: [] },
+    'GET /v2/health/live': { live: true },
+    'GET /v2/health/ready': { ready: true },
   }
+  const actions: Record<string, Action> = {}
+  for (const path of [`/v2/models/${name}`, `/v2/models/${name}/versions/1`]) {
+    facts[`GET ${path}`] = metadata
+    facts[`GET ${path}/ready`] = { name, ready: true }
+    actions[`POST ${path}/infer`] = infer
+  }
+  return { facts, actions }
 }
 
 const fault = (what: string, expected: string | number, got: string | number): DataError =>

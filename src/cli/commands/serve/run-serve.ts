@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { packageVersion } from '../../../base/files/versions.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { failureLine } from '../../terminal/failure.ts'
-import { type Routes, startServer } from './http-server.ts'
+import { type Action, startServer } from './http-server.ts'
 import { inferenceRoutes, type AnswerRows } from './inference-protocol.ts'
 import { conversationRow, isOneFile, parseBody, rowsIn, requireFewRows } from './request-rows.ts'
 import type { ServeFlags } from './serve.ts'
@@ -17,6 +17,9 @@ import { answerTable } from '../../../workflows/predict/answer-table.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import { isConversation } from '../../../data/conversation.ts'
 import { gpuBatchSizeOf } from '../../../nn/inference/network-answers.ts'
+import { throwIfAborted } from '../../../base/abort.ts'
+import { RequestBudget } from '../../../data/request-budget.ts'
+import { usualTokens } from '../../../nn/inference/generation/generation-options.ts'
 import { warmUp } from './warm-up.ts'
 import { withFlags } from '../../../workflows/flags.ts'
 
@@ -27,16 +30,15 @@ export async function runServe(from: string, flags: ServeFlags, { output, interr
   const form = withQuery(requestForm(model.inputs), model.inputs, rankerOf(opened)?.within)
   const answer = answering(opened, flags)
   const sample = await warmUp(model, form, answer, flags).catch((error: unknown) => Promise.reject(withFlags(error)))
-  const routes: Routes = {
-    'GET /': () => ({ model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }),
-    async 'POST /predict'(body, { headers }) {
-      const given = isOneFile(body, headers['content-type'], form) ? [body] : parseBody(body)
-      const request = model.task === 'texts' && isConversation(given) ? conversationRow(given) : rowsIn(given, form.inputs)
-      const { predictions, notes } = await answer(request.rows)
-      return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }
-    },
-    ...inferenceRoutes(form, answer, flags.name, sample),
+  const predict: Action = async (body, headers, signal) => {
+    const given = isOneFile(body, headers['content-type'], form) ? [body] : parseBody(body)
+    const request = model.task === 'texts' && isConversation(given) ? conversationRow(given) : rowsIn(given, form.inputs)
+    const { predictions, notes } = await answer(request.rows, signal)
+    return { model: model.name, rows: predictions.length, predictions, notes: [...request.notes, ...notes] }
   }
+  const { facts, actions } = inferenceRoutes(form, answer, flags.name, sample)
+  const about = { model: model.name, version: packageVersion(), route: 'POST /predict', example: form.example }
+  const routes = { facts: { 'GET /': about, ...facts }, actions: { 'POST /predict': predict, ...actions } }
   using stop = interrupts().listen('the open requests', 'finishing')
   await using server = await startServer(routes, flags, (error) => output.fail(`tutti: ${failureLine(error)}`))
   output.printJsonLines()
@@ -50,11 +52,15 @@ const mostAnswers = 2 ** 23
 
 function answering(opened: Opened, flags: ServeFlags): AnswerRows {
   const model = inTurn(opened.answerer)
-  const options = withRequestBatches(opened, answerOptionsOf(opened, flags))
-  return async (rows) => {
+  const usual = withRequestBatches(opened, answerOptionsOf(opened, flags))
+  return async (rows, signal) => {
     if (rows.length === 0 && model.task !== 'forecast')
       throw new DataError('serve: there are no rows — expected at least one (GET / shows an example)')
     requireFewRows(rows.length)
+    const budget = new RequestBudget(signal)
+    const options = { ...usual, budget, ...(model.task === 'texts' && signal && { network: { ...usual.network, signal } }) }
+    // One prompt may always have all the tokens that the owner of the server has allowed.
+    if (model.task === 'texts') budget.spend('tokens', (rows.length - 1) * (flags.tokens ?? usualTokens.answer))
     const notes = notesFor(model)
     const predictions: object[] = []
     await answerList(model, rows, { options, notes }, (answers) => {
@@ -84,8 +90,11 @@ function inTurn(model: Answerer): Answerer {
   let last: Promise<unknown> = Promise.resolve()
   return {
     ...model,
-    answer(...given) {
-      const result = last.then(() => model.answer(...given))
+    answer(block, options, notes) {
+      const result = last.then(() => {
+        throwIfAborted(options.budget?.signal)
+        return model.answer(block, options, notes)
+      })
       last = result.catch(() => {})
       return result
     },

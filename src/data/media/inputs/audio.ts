@@ -1,6 +1,7 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { faultAt } from '../../files/file-fault.ts'
+import type { RequestBudget } from '../../request-budget.ts'
 import { allExamples, evenSample, type Example } from '../collection.ts'
 import { contentOf, type MediaFile, withRow } from '../media-file.ts'
 import { ffmpeg } from './ffmpeg.ts'
@@ -50,7 +51,7 @@ export const audio: InputKind<AudioInput> = {
     return own.length === 2 ? { kind: 'audio', rate: usualRate, bands: own[0], length: own[1] } : undefined
   },
   typeOf: ({ bands, length }) => (bands ? { dtype: 'uint8', shape: [1, bands, length] } : { dtype: 'float32', shape: [length] }),
-  decoder({ rate, leastRate = 0, bands, length }, fitting) {
+  decoder({ rate, leastRate = 0, bands, length }, fitting, budget) {
     const room = bands ? Math.floor((length * rate) / framesPerSecond) : length
     const rowOf = bands ? logMel(rate, bands, length) : (samples: Float32Array) => padded(samples, length)
     function fitted(samples: Float32Array, path: string): Float32Array[] {
@@ -62,7 +63,7 @@ export const audio: InputKind<AudioInput> = {
       const [expected, got] = [most, samples.length].map((count) => `${(count / rate).toFixed(1)} s`)
       throw faultAt({ area: 'audio', path }, 'the recording is too long', `at most ${expected}`, got, 'cut it and its text into sentences')
     }
-    const soundOf = soundReader()
+    const soundOf = soundReader(budget)
     return async (file) => {
       const sound = await soundOf(file)
       if (sound.rate < leastRate) throw tooFewSamples(file.path, sound.rate, leastRate)
@@ -82,12 +83,12 @@ function tooFewSamples(path: string, rate: number, leastRate: number): ConfigErr
 }
 
 /** Returns the function that gives the sound of a file, or of its span. Consecutive spans of one recording share its samples. */
-function soundReader(): (file: MediaFile) => Promise<Sound> {
+function soundReader(budget?: RequestBudget): (file: MediaFile) => Promise<Sound> {
   let last: { readonly path: string; readonly sound: Promise<Sound> } | undefined
   return async (file) => {
     const { path, span } = file
-    if (!span) return await wholeSound(file)
-    if (last?.path !== path) last = { path, sound: wholeSound(file) }
+    if (!span) return await wholeSound(file, budget)
+    if (last?.path !== path) last = { path, sound: wholeSound(file, budget) }
     const { samples, rate } = await last.sound
     const part = samples.subarray(Math.round(span.start * rate), span.end === undefined ? undefined : Math.round(span.end * rate))
     if (part.length > 0) return { samples: part, rate }
@@ -97,11 +98,14 @@ function soundReader(): (file: MediaFile) => Promise<Sound> {
   }
 }
 
-async function wholeSound(file: MediaFile): Promise<Sound> {
+async function wholeSound(file: MediaFile, budget: RequestBudget | undefined): Promise<Sound> {
   const [content, path] = [await contentOf(file), file.path]
   const place = { area: 'audio', path } as const
-  const asWav = () => ffmpeg(content, place, ['-map', '0:a:0', '-c:a', 'pcm_f32le', '-f', 'wav'])
+  // A header may state a wrong length, so ffmpeg stops just beyond the budget.
+  const until = budget ? ['-t', String(budget.left('seconds') + 1)] : []
+  const asWav = () => ffmpeg(content, place, ['-map', '0:a:0', ...until, '-c:a', 'pcm_f32le', '-f', 'wav'], budget?.signal)
   const sound = content.length === 0 ? undefined : (readWav(content, path) ?? readWav(await asWav(), path))
+  if (sound) budget?.spend('seconds', sound.samples.length / sound.rate)
   if (sound?.samples.length) return sound
   throw faultAt(place, 'the recording is empty', 'samples', 'none', 'fetch it again, or remove it')
 }

@@ -6,6 +6,7 @@ import { hasFfmpeg, tones, wav, write } from '../../../../tests/media/made-up.ts
 import { skipsWithout } from '../../../../tests/skips-without.ts'
 import { tempFolder } from '../../../../tests/temp-folder.ts'
 import { BackendError, DataError } from '../../../base/errors.ts'
+import { RequestBudget } from '../../request-budget.ts'
 import { audio } from './audio.ts'
 import { video } from './video.ts'
 
@@ -49,6 +50,27 @@ describe.skipIf(skipsWithout('ffmpeg', hasFfmpeg()))('ffmpeg', () => {
     execFileSync('ffmpeg', [...'-v error -f rawvideo -pix_fmt gray -s 2x2 -i - -c:v ffv1'.split(' '), clip], { input })
     const { parts } = await video.decoder({ kind: 'video', frames: 4, size: [256, 256] }, 'whole')({ path: clip })
     expect([0, 1, 2, 3].map((frame) => parts[0][frame * 256 * 256])).toEqual([1, 3, 5, 7].map((odd) => (odd * count) / 16))
+  })
+
+  it('reads an MP4 file whose index is at its end, within the budget of a request', async () => {
+    const path = join(folder, 'long.mp4')
+    execFileSync('ffmpeg', [...'-v error -f lavfi -i testsrc=d=60:r=100:s=16x16 -c:v mpeg4'.split(' '), path])
+    const decode = video.decoder({ kind: 'video', frames: 4, size: [64, 64] }, 'whole', new RequestBudget(undefined))
+    expect((await decode({ path })).parts).toHaveLength(1)
+    await expect(decode({ path })).rejects.toThrow('at most 10,000 frames')
+  })
+
+  it('ends when nobody needs its result', async () => {
+    const content = flac()
+    startWith('exec sleep 600')
+    const stop = new AbortController()
+    const decoding = audio.decoder(
+      { kind: 'audio', rate: 8000, length: 640 },
+      'whole',
+      new RequestBudget(stop.signal),
+    )({ content, path: 'x' })
+    setImmediate(() => stop.abort(new Error('gone')))
+    await expect(decoding).rejects.toThrow('gone')
   })
 
   it('blames a damaged file', () => expect(samplesOf(Buffer.from('fLaC and no more'))).rejects.toThrow(DataError))

@@ -1,18 +1,17 @@
 /** Decodes compressed recordings and clips with the program ffmpeg. */
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { throwIfAborted } from '../../../base/abort.ts'
 import { BackendError } from '../../../base/errors.ts'
-import { writeError } from '../../../base/files/replace-file.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { formatBytes } from '../../../base/text/format.ts'
 import { faultAt } from '../../files/file-fault.ts'
 
 /** Playlists are not among these formats, because they would make ffmpeg open other files or addresses. */
 const formats = 'wav,w64,mp3,flac,ogg,aac,aiff,au,nistsphere,amr,asf,mov,avi,matroska,mpeg,mpegts,mpegvideo,flv,gif'
-const inputFlags = ['-nostdin', '-v', 'error', '-threads', '1', '-protocol_whitelist', 'file', '-format_whitelist', formats]
+const inputFlags = ['-nostdin', '-v', 'error', '-threads', '1', '-protocol_whitelist', 'cache,pipe', '-format_whitelist', formats]
+/** MP4 needs seeking. So ffmpeg keeps what it has read in a file without a name, which ends with its process. */
+const fromPipe = ['-read_ahead_limit', '-1', '-i', 'cache:pipe:0']
 const limits = { maxBuffer: 2 ** 30, timeout: 600_000, killSignal: 'SIGKILL' } as const
 
 interface Place {
@@ -21,23 +20,24 @@ interface Place {
 }
 
 /**
- * ffmpeg reads a copy under a fixed name, so it never sees a name of the user. A pipe would not do, because MP4 needs seeking.
+ * ffmpeg never sees a name of the user.
  * @param outputFlags - Choose the stream and the form of the result
  */
-export async function ffmpeg(content: Uint8Array, place: Place, outputFlags: readonly string[]): Promise<Uint8Array> {
-  const unwritten = (error: unknown) => Promise.reject(writeError(tmpdir(), error))
-  const folder = await mkdtemp(join(tmpdir(), 'tutti-media-')).catch(unwritten)
+export async function ffmpeg(content: Uint8Array, place: Place, outputFlags: readonly string[], signal?: AbortSignal): Promise<Uint8Array> {
+  const flags = [...inputFlags, ...fromPipe, ...outputFlags, 'pipe:1']
+  async function decode(): Promise<Uint8Array> {
+    const running = promisify(execFile)('ffmpeg', flags, { encoding: 'buffer', signal, ...limits })
+    // ffmpeg may have enough before the end of the file.
+    running.child.stdin?.on('error', () => {}).end(content)
+    return (await running).stdout
+  }
+  // The system kills a process if memory is short, and that may pass.
+  const mayPass = (error: Failure): boolean => error.signal === 'SIGKILL' && !isOverLimit(error)
   try {
-    await writeFile(join(folder, 'input'), content).catch(unwritten)
-    const flags = [...inputFlags, '-i', 'file:input', ...outputFlags, 'pipe:1']
-    const decode = () => promisify(execFile)('ffmpeg', flags, { cwd: folder, encoding: 'buffer', ...limits })
-    // The system kills a process if memory is short, and that may pass.
-    const running = decode().catch((error: Failure) =>
-      error.signal === 'SIGKILL' && !isOverLimit(error) ? decode() : Promise.reject(error),
-    )
-    return (await running.catch((error: Failure) => Promise.reject(faultOf(error, place)))).stdout
-  } finally {
-    await rm(folder, { recursive: true, force: true })
+    return await decode().catch((error: Failure) => (mayPass(error) ? decode() : Promise.reject(error)))
+  } catch (error) {
+    throwIfAborted(signal)
+    throw faultOf(error as Failure, place)
   }
 }
 
@@ -62,15 +62,19 @@ function faultOf(failure: Failure, place: Place): Error {
     const expected = `at most ${formatBytes(limits.maxBuffer)} within ${limits.timeout / 1000} s of decoding`
     return faultAt(place, 'the file is too long', expected, 'more', 'cut it into parts')
   }
-  const [line] = String(stderr ?? '').split('\n')
+  const said = String(stderr ?? '')
+  if (/in cache failed|ff_tempfile|Failed to create tempfile/.test(said))
+    return new BackendError(faultText(`${area}: ffmpeg cannot keep a copy of ${path}`, 'free space in /tmp', 'none', 'delete some files'))
+  // The cache complains about every seek to the end of a pipe, although it then reads up to there.
+  const line = said.split('\n').find((each) => !/^\[cache |Last message repeated/.test(each)) ?? ''
   // ffmpeg catches SIGINT and SIGTERM, and then ends with 255.
-  const wasStopped = code === 255 && (line === '' || String(stderr).includes('Immediate exit requested'))
+  const wasStopped = code === 255 && (line === '' || said.includes('Immediate exit requested'))
   if (signal || wasStopped || typeof code === 'string') {
     const cause = signal ?? (wasStopped ? 'a signal' : String(code))
     return new BackendError(
       faultText(`${area}: ffmpeg was stopped at ${path}`, 'its result', cause, 'check the free memory, and try again'),
     )
   }
-  const got = line.includes('matches no streams') ? `no ${area} in it` : line.replace(/^(\[.*?\]|file:input:) /, '')
+  const got = line.includes('matches no streams') ? `no ${area} in it` : line.replace(/^(\[.*?\]|cache:pipe:0:) /, '')
   return faultAt(place, 'the file cannot be decoded', `complete ${area}`, got || 'a failure of ffmpeg', 'fetch it again, or remove it')
 }

@@ -71,8 +71,12 @@ export const image: InputKind<ImageInput> = {
     return { kind: 'image', channels, size: [size[0], size[1]] }
   },
   typeOf: ({ channels, size }) => ({ dtype: 'uint8', shape: [channels, ...size] }),
-  decoder: (input) => async (file) => {
+  decoder: (input, _, budget) => async (file) => {
     const [content, path] = [await contentOf(file), file.path]
+    if (budget) {
+      const { width, height } = await extentOf(content, path)
+      budget.spend('pixels', width * height)
+    }
     const { channels, size, resize, usedBits } = input
     const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, input))
     // Finding the highest level decodes the file again, so only images with a white pixel are checked.

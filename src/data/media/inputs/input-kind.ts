@@ -2,6 +2,7 @@
 import type { ImageResize } from '../../image-resize.ts'
 import type { Collection } from '../collection.ts'
 import type { LevelRange } from '../../readers/scientific-tiff.ts'
+import type { RequestBudget } from '../../request-budget.ts'
 import type { MediaFile } from '../media-file.ts'
 
 export interface AudioInput {
@@ -64,5 +65,5 @@ export interface InputKind<Input extends MediaInput> {
   calibrate?(input: Input, collection: Collection): Promise<Input>
   typeOf(input: Input): { readonly dtype: 'uint8' | 'float32'; readonly shape: readonly number[] }
   /** The result throws a `DataError` if the file is damaged. */
-  decoder(input: Input, fitting: Fitting): (file: MediaFile) => Promise<Decoded>
+  decoder(input: Input, fitting: Fitting, budget?: RequestBudget): (file: MediaFile) => Promise<Decoded>
 }

@@ -1,5 +1,6 @@
 import { upTo } from '../../../base/up-to.ts'
 import { faultAt } from '../../files/file-fault.ts'
+import type { RequestBudget } from '../../request-budget.ts'
 import { contentOf } from '../media-file.ts'
 import { ffmpeg } from './ffmpeg.ts'
 import type { InputKind, VideoInput } from './input-kind.ts'
@@ -11,10 +12,10 @@ export const video: InputKind<VideoInput> = {
   forShape: ([channels, frames, ...size]) =>
     channels === 3 && size.length === 2 ? { kind: 'video', frames, size: [size[0], size[1]] } : undefined,
   typeOf: ({ frames, size }) => ({ dtype: 'uint8', shape: [3, frames, ...size] }),
-  decoder({ frames, size: [height, width] }) {
+  decoder({ frames, size: [height, width] }, _, budget) {
     const pixels = height * width
     return async (file) => {
-      const chosen = await framesOf(await contentOf(file), file.path, frames, [height, width])
+      const chosen = await framesOf(await contentOf(file), file.path, { frames, size: [height, width] }, budget)
       const planes = new Uint8Array(3 * frames * pixels)
       for (const [frame, colours] of chosen.entries())
         for (let channel = 0; channel < 3; channel++)
@@ -28,10 +29,15 @@ export const video: InputKind<VideoInput> = {
 const mostKeptBytes = 2 ** 25
 
 /** The red, green and blue of each pixel of `wanted` evenly spaced frames. */
-async function framesOf(content: Uint8Array, path: string, wanted: number, [height, width]: VideoInput['size']): Promise<Uint8Array[]> {
+async function framesOf(
+  content: Uint8Array,
+  path: string,
+  { frames: wanted, size: [height, width] }: Omit<VideoInput, 'kind'>,
+  budget: RequestBudget | undefined,
+): Promise<Uint8Array[]> {
   const place = { area: 'video', path } as const
   const decode = (filters: string, ...flags: string[]) =>
-    ffmpeg(content, place, ['-map', '0:v:0', '-vf', filters, ...flags, '-pix_fmt', 'rgb24', '-f', 'rawvideo'])
+    ffmpeg(content, place, ['-map', '0:v:0', '-vf', filters, ...flags, '-pix_fmt', 'rgb24', '-f', 'rawvideo'], budget?.signal)
   const [scale, frameBytes] = [`scale=${width}:${height}:flags=area`, 3 * height * width]
   const frameAt = (all: Uint8Array, at: number): Uint8Array => all.subarray(at * frameBytes, (at + 1) * frameBytes)
   const placesAmong = (count: number): number[] => upTo(wanted).map((frame) => Math.floor(((frame + 0.5) * count) / wanted))
@@ -40,11 +46,17 @@ async function framesOf(content: Uint8Array, path: string, wanted: number, [heig
   const start = await decode(scale, '-frames:v', String(most))
   const count = Math.floor(start.length / frameBytes)
   if (count === 0) throw faultAt(place, 'the clip is empty', 'frames', 'none', 'fetch it again, or remove it')
-  if (count < most) return placesAmong(count).map((at) => frameAt(start, at))
+  if (count < most) {
+    budget?.spend('frames', count)
+    return placesAmong(count).map((at) => frameAt(start, at))
+  }
 
   // With one frame in each second, ffmpeg repeats none to reach the stated rate.
-  const eachOnce = (filters: string) => decode(`${filters},settb=1,setpts=N`, '-r', '1')
-  const places = placesAmong((await eachOnce('scale=1:1:flags=neighbor')).length / 3)
+  const eachOnce = (filters: string, ...flags: string[]) => decode(`${filters},settb=1,setpts=N`, '-r', '1', ...flags)
+  const until = budget ? ['-frames:v', String(budget.left('frames') + 1)] : []
+  const total = (await eachOnce('scale=1:1:flags=neighbor', ...until)).length / 3
+  budget?.spend('frames', total)
+  const places = placesAmong(total)
   const distinct = [...new Set(places)]
   const selected = await eachOnce(`select='${distinct.map((at) => `eq(n,${at})`).join('+')}',${scale}`)
   return places.map((at) => frameAt(selected, distinct.indexOf(at)))

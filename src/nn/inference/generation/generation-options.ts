@@ -37,3 +37,6 @@ export const generationOptions = {
   signal: kinds.signal,
   onText: kinds.callback,
 } as const
+
+/** An answer ends by itself, so its limit is higher. */
+export const usualTokens = { continuation: 50, answer: 256 }

@@ -8,7 +8,7 @@ import { answerSteps, sourceRow, sourceSteps } from '../../pretrained/chat/examp
 import { charactersPerToken, plainPrompt } from '../../pretrained/chat/example-tokens.ts'
 import { tokenizerOf } from '../../pretrained/tokenizer.ts'
 import { takeTurn } from '../../runtime/turn.ts'
-import type { GenerationOptions } from './generation-options.ts'
+import { type GenerationOptions, usualTokens } from './generation-options.ts'
 
 export interface Prompt {
   /** At least one. */
@@ -27,9 +27,6 @@ export interface Prompts {
   /** The most tokens that the model reads of one text. It never reads the last one that it adds. */
   readonly capacity: number
 }
-
-/** An answer ends by itself, so its limit is higher. */
-const usualTokens = { continuation: 50, answer: 256 }
 
 /** Tokenises prompts. @throws {DataError} if one leaves no room for the new tokens {@link ConfigError} if the options leave none */
 export async function readPrompts(model: Model, text: TextJSON, texts: readonly string[], options: GenerationOptions): Promise<Prompts> {
