@@ -1,6 +1,7 @@
 /** A conversation is a list of messages. Tables, blocks and requests carry it as its JSON, so it is a text like any other. */
 import { DataError } from '../base/errors.ts'
 import { objectIn } from '../base/files/object-in.ts'
+import { keepDigits } from '../base/files/parse-json.ts'
 import { kinds } from '../base/option-checks.ts'
 import { faultText } from '../base/text/fault-text.ts'
 import { excerpt } from './files/file-fault.ts'
@@ -34,7 +35,7 @@ const shareGptRoles = new Map<unknown, string>(Object.entries({ human: 'user', u
 
 function fromShareGpt({ from, value, ...others }: Fields): Fields {
   if (from !== 'function_call') return { ...others, role: shareGptRoles.get(from) ?? from, content: value }
-  const calls = [objectIn(textOf(value)) ?? []].flat().map((call) => ({ type: 'function', function: call }))
+  const calls = [objectIn(textOf(value), keepDigits) ?? []].flat().map((call) => ({ type: 'function', function: call }))
   return { ...others, role: 'assistant', ...(calls.length > 0 ? { tool_calls: calls } : { content: value }) }
 }
 
@@ -56,23 +57,31 @@ export function unreadableMessages(text: string, row: number): DataError {
 
 /** The conversation whose JSON a text is. Undefined for any other text. @throws {DataError} if a message has an image or a sound */
 export function conversationIn(text: string, row: number): Conversation | undefined {
-  const value: unknown = startsAsMessages(text) ? objectIn(text) : undefined
+  const value: unknown = startsAsMessages(text) ? objectIn(text, keepDigits) : undefined
   if (!isConversation(value)) return undefined
-  const { messages, tools } = withoutNulls(isMessages(value) ? { messages: value } : value) as Conversation
-  const usual = messages.map((message) => ('role' in message ? message : fromShareGpt(message)) as Message)
-  return { messages: usual.map((message) => ({ ...message, content: contentOf(message, row) })), tools }
+  const { messages, tools } = (isMessages(value) ? { messages: value } : value) as Conversation
+  // Templates test whether a message has a field. Within the arguments and the descriptions of tools, null is a value.
+  const usual = (withoutNulls(messages, 'arguments') as Fields[]).map(
+    (message) => ('role' in message ? message : fromShareGpt(message)) as Message,
+  )
+  return { messages: usual.map((message) => ({ ...message, content: contentOf(message, row) })), tools: tools ?? undefined }
 }
 
 /** Whether a model can learn from a message: the assistant says something, or calls a tool. */
 export const isAnswer = ({ role, content, tool_calls: calls, function_call: call }: Message): boolean =>
   role === 'assistant' && (content.trim() !== '' || [calls ?? call ?? []].flat().length > 0)
 
-/** Parquet gives each message the fields of all others, with null. But templates test whether a message has a field. */
-function withoutNulls(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutNulls)
-  if (!kinds.object.fits(value)) return value
-  const fields = Object.entries(value as Fields).filter(([, each]) => each !== null)
-  return Object.fromEntries(fields.map(([name, each]) => [name, withoutNulls(each)]))
+/** Parquet and Arrow give each object of a column the fields of all others, with null. */
+export function withOwnFields(cells: ArrayLike<unknown>, column: string): unknown[] {
+  return Array.from(cells, (cell) => (column === 'tools' || isMessages(cell) ? withoutNulls(cell) : cell))
+}
+
+/** @param kept - The field whose content stays unchanged */
+function withoutNulls(value: unknown, kept?: string): unknown {
+  if (Array.isArray(value)) return value.map((each) => withoutNulls(each, kept))
+  if (!kinds.object.fits(value) || ArrayBuffer.isView(value) || JSON.isRawJSON(value)) return value
+  const fields = Object.entries(value as Fields).filter(([, each]) => each !== null && each !== undefined)
+  return Object.fromEntries(fields.map(([name, each]) => [name, name === kept ? each : withoutNulls(each, kept)]))
 }
 
 /** These texts of a message do not take the place of its content. */

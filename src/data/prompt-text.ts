@@ -1,6 +1,7 @@
 /** Joins the cells of a row that belong to its prompt: the text or the messages, an input, a system message and tools. */
 import { DataError } from '../base/errors.ts'
 import { objectIn } from '../base/files/object-in.ts'
+import { keepDigits } from '../base/files/parse-json.ts'
 import { kinds } from '../base/option-checks.ts'
 import { present } from '../base/present.ts'
 import { faultText } from '../base/text/fault-text.ts'
@@ -62,7 +63,7 @@ export function promptText(cell: unknown, column: string | undefined, side: Side
 }
 
 function toolsIn(cell: unknown, row: number): unknown {
-  const tools = typeof cell === 'string' ? objectIn(cell) : cell
+  const tools = typeof cell === 'string' ? objectIn(cell, keepDigits) : cell
   if (Array.isArray(tools)) return tools
   const got = `${excerpt(textOf(cell))} in row ${row}`
   throw new DataError(faultText('text: the tools cannot be read', 'a list in JSON', got, 'correct or remove that column'), { row })

@@ -7,10 +7,16 @@ const [mostValues, mostContainers] = [130_000_000, 30_000_000]
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}')
 
 /** `JSON.parse` with limits. @throws {SyntaxError} for invalid JSON; {RangeError} above a limit */
-export function parseJson(text: string): unknown {
+export function parseJson(text: string, reviver?: Reviver): unknown {
   if (text.length > mostValues || (text.length > mostLevels && hasManyBrackets(text))) requireLimits(text)
-  return JSON.parse(text)
+  return JSON.parse(text, reviver)
 }
+
+type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown
+
+/** Makes raw JSON of each number that JavaScript would write differently, such as 1.0 or a long id. */
+export const keepDigits: Reviver = (_, value, { source } = {}) =>
+  typeof value === 'number' && String(value) !== source ? JSON.rawJSON(source!) : value
 
 /** This test is much faster than {@link requireLimits}, and most rows fail it. */
 function hasManyBrackets(text: string): boolean {
@@ -55,6 +61,11 @@ const integerMark = '\uFDD0\uFDEF'
 export function parseRows(text: string, exact: (digits: string) => unknown = BigInt, mayRound?: ReadonlySet<string>): unknown {
   const isFlat = text[0] === '{' && !text.includes('{', 1) && !text.includes('[') && !text.includes('\\')
   if (isFlat) return parseFlat(text, exact, mayRound)
+  const rows = parseNested(text, exact)
+  return hasTools.test(text) && /"(role|from)"/.test(text) ? withToolsOf(rows, parsePython(text, keepDigits)) : rows
+}
+
+function parseNested(text: string, exact: (digits: string) => unknown): unknown {
   if (!mayHaveLongInteger.test(text)) return parsePython(text)
   const marked = text.replace(longIntegers, (all, digits?: string) =>
     digits === undefined || Number.isSafeInteger(Number(digits)) ? all : `"${integerMark}${digits}"`,
@@ -78,12 +89,27 @@ function parseFlat(text: string, exact: (digits: string) => unknown, mayRound?: 
   return row
 }
 
-function parsePython(text: string): unknown {
+const toolKeys = ['tools', 'tool_calls', 'function_call']
+const hasTools = new RegExp(`"(${toolKeys.join('|')})"`)
+
+/** A model must learn the calls of tools as they were written. So their numbers come from `written`. */
+function withToolsOf(value: unknown, written: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  const [parts, others] = [value, written] as Record<string, unknown>[]
+  for (const [key, part] of Object.entries(value))
+    parts![key] = toolKeys.includes(key) && typeof part === 'object' ? others![key] : withToolsOf(part, others![key])
+  return value
+}
+
+function parsePython(text: string, reviver?: Reviver): unknown {
   try {
-    return parseJson(text)
+    return parseJson(text, reviver)
   } catch (error) {
     if (!(error instanceof SyntaxError) || !/NaN|Infinity/.test(text)) throw error
-    return JSON.parse(text.replace(pythonWords, (all, word?: string) => (word === undefined ? all : word === 'NaN' ? 'null' : '1e999')))
+    return JSON.parse(
+      text.replace(pythonWords, (all, word?: string) => (word === undefined ? all : word === 'NaN' ? 'null' : '1e999')),
+      reviver,
+    )
   }
 }
 

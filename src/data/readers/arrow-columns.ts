@@ -1,5 +1,6 @@
 import { type Column, type DataType, TimeUnit, Type } from '@uwdata/flechette'
 import type { DateOrder } from '../dates/date-text.ts'
+import { withOwnFields } from '../conversation.ts'
 import { dayColumn, type TimeUnit as Unit } from '../dates/day-count.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
 
@@ -32,13 +33,14 @@ export function dayUnit(columnType: DataType): { readonly order: DateOrder; read
 }
 
 /** Converts a column to values that tables accept: numbers and texts. Dates and times become days. */
-export function arrowColumn(column: Column<unknown>): ArrayLike<unknown> {
+export function arrowColumn(column: Column<unknown>, name: string): ArrayLike<unknown> {
   requireValues(column)
   const values: ArrayLike<unknown> = column.toArray()
   const days = dayUnit(column.type)
   if (days) return dayColumn(values, days.unit)
   const type = valueType(column.type)
   if (type.typeId === Type.Decimal) return decimalColumn(values as ArrayLike<bigint | number | null>, type.scale)
+  if ('children' in type) return withOwnFields(values, name)
   return binary.includes(type.typeId) ? Array.from(values, textOfBytes) : values
 }
 

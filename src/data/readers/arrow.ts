@@ -51,7 +51,7 @@ export async function openArrow(path: string, options: TableOptions, context: Re
     const names = places.map((place) => table.names[place])
     const rows = table.numRows
     requireRowMemory(rows * names.length * (options.dtype === 'float64' ? 8 : 4), `${grouped(rows)} rows × ${names.length}`)
-    const columns = places.map((place) => arrowColumn(table.getChildAt(place)))
+    const columns = places.map((place) => arrowColumn(table.getChildAt(place), table.schema.fields[place].name))
     return {
       table,
       rows,

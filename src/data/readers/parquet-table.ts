@@ -15,6 +15,7 @@ import { CellBlock } from '../../base/kernels/cell-block.ts'
 import { ReservedMemory } from '../../base/kernels/kernel-memory.ts'
 import { freePages } from '../../base/memory/pages.ts'
 import { TextPool } from '../../base/kernels/text-pool.ts'
+import { withOwnFields } from '../conversation.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { dayColumn, daysIn, type TimeUnit } from '../dates/day-count.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
@@ -42,6 +43,8 @@ interface Column {
   readonly isFlat: boolean
   /** Whether the column has decimals without a fraction that float64 may round. Databases export their ids in this way. */
   readonly isLongInteger: boolean
+  /** Whether the column has durations in months, days and milliseconds, as DuckDB writes them. */
+  readonly isInterval: boolean
   /** The unit of a time of day or a duration. */
   readonly timeUnit: TimeUnit | undefined
   /** One chunk per row group. */
@@ -119,6 +122,7 @@ export class ParquetTable {
       element,
       isFlat: children.length === 0,
       isLongInteger: element.converted_type === 'DECIMAL' && !element.scale && (element.precision ?? 0) > 15,
+      isInterval: element.converted_type === 'INTERVAL',
       timeUnit: timeUnit(element) ?? durations.get(element.name),
       chunks: groups.map((chunks) => {
         const chunk = chunks.get(element.name)
@@ -127,7 +131,7 @@ export class ParquetTable {
       }),
     }))
     // hyparquet converts decimals to float64, but leaves the values of a column without a type as they are.
-    for (const { element } of this.#columns.filter(({ isLongInteger }) => isLongInteger)) {
+    for (const { element } of this.#columns.filter(({ isLongInteger, isInterval }) => isLongInteger || isInterval)) {
       delete element.converted_type
       delete element.logical_type
     }
@@ -231,7 +235,7 @@ export class ParquetTable {
 
   /** Decodes rows of one row group to values that tables accept: numbers and texts. Dates and times become days. */
   async #values(
-    { name, element, timeUnit: unit, isLongInteger }: Column,
+    { name, element, timeUnit: unit, isLongInteger, isFlat, isInterval }: Column,
     groupNumber: number,
     rowStart: number,
     rowEnd: number,
@@ -255,8 +259,10 @@ export class ParquetTable {
     const first = group.groupStart + skipped
     const values = flatten(data).slice(rowStart - first, rowEnd - first)
     if (values.length !== rowEnd - rowStart) throw new Error(`too few values in the column ${name}`)
+    if (!isFlat) return withOwnFields(values, name)
     if (isLongInteger) return Array.from(values, integerOfBytes)
     if (unit) return dayColumn(values, unit)
+    if (isInterval) return Array.from(values, daysOfInterval)
     const { type = '', converted_type: converted, logical_type: logical } = element
     const isMarked = (converted ?? logical?.type ?? 'ENUM') !== 'ENUM'
     return !isMarked && type.endsWith('BYTE_ARRAY') ? Array.from(values, textOfBytes) : values
@@ -267,6 +273,13 @@ export class ParquetTable {
 export function integerOfBytes(value: unknown): unknown {
   if (!(value instanceof Uint8Array)) return value
   return BigInt.asIntN(8 * value.length, BigInt(`0x0${Buffer.from(value).toString('hex')}`))
+}
+
+/** A month counts as 30 days, as in DuckDB. */
+function daysOfInterval(value: unknown): unknown {
+  if (!(value instanceof Uint8Array)) return value
+  const bytes = Buffer.from(value)
+  return 30 * bytes.readInt32LE(0) + bytes.readInt32LE(4) + bytes.readInt32LE(8) / 86_400_000
 }
 
 const parsers: Partial<ParquetParsers> = {

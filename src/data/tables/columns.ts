@@ -31,7 +31,7 @@ export function textOf(cell: unknown): string {
 export function jsonOf(cell: unknown): string {
   if (typeof cell === 'bigint') return String(cell)
   if (cell instanceof Uint8Array || cell === Infinity || cell === -Infinity) return JSON.stringify(textOf(cell))
-  if (typeof cell !== 'object' || cell === null) return JSON.stringify(cell ?? null)
+  if (typeof cell !== 'object' || cell === null || JSON.isRawJSON(cell)) return JSON.stringify(cell ?? null)
   if (Symbol.iterator in cell) return `[${Array.from(cell as Iterable<unknown>, jsonOf).join(',')}]`
   return `{${Array.from(Object.entries(cell), ([key, value]) => `${JSON.stringify(key)}:${jsonOf(value)}`).join(',')}}`
 }

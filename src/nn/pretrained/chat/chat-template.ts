@@ -6,6 +6,7 @@ import type { Conversation } from '../../../data/conversation.ts'
 import { remembered } from '../../../data/preprocessing/remembered.ts'
 import type { ChatJSON, TextJSON } from '../../onnx/metadata.ts'
 import { tokenizerOf } from '../tokenizer.ts'
+import { withExactNumbers } from './exact-numbers.ts'
 
 /** The template for a model that has none: `user: Hello`, and in the next line `assistant: Hi` with the end token. */
 const plainTemplate = [
@@ -36,7 +37,8 @@ const parsed = remembered(({ template }: ChatJSON) => {
  */
 export function renderChat(chat: ChatJSON, { messages, tools = null }: Conversation, row: number, variables: object = {}): string {
   try {
-    return parsed(chat).render({ ...chat.tokens, messages, tools, documents: null, add_generation_prompt: false, ...variables })
+    const others = { ...chat.tokens, documents: null, add_generation_prompt: false, ...variables }
+    return withExactNumbers({ messages, tools }, (conversation) => parsed(chat).render({ ...others, ...conversation }))
   } catch (cause) {
     const got = `'${messageOf(cause).slice(0, 200)}' in row ${row}`
     const fix = 'change the messages, or chat_template.jinja in the folder of the model'
