@@ -34,6 +34,12 @@ export interface RowRules {
   readonly hasBasicEncoder: boolean
   /** Whether the nodes of a graph get a share for every class, however many there are, and no scores from their columns. */
   readonly hasBasicNodeFeatures: boolean
+  /** Whether a pretrained head stays for other spellings or the numbers of its classes, and a single score for the labels 0 and 1. */
+  readonly matchesHeads: boolean
+  /** Whether a cell such as `grain|wheat` has several labels. Otherwise it is one class. */
+  readonly splitsLabels: boolean
+  /** Whether the pixels of rare classes count more in the loss of masks. */
+  readonly weighsPixels: boolean
 }
 
 /** The rules of a new run. To add one, also give its former value to stored runs, in `stored/row-rules.ts`. */
@@ -55,4 +61,7 @@ export const usualRowRules: RowRules = {
   dropsPaths: true,
   hasBasicEncoder: false,
   hasBasicNodeFeatures: false,
+  matchesHeads: true,
+  splitsLabels: true,
+  weighsPixels: true,
 }

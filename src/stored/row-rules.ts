@@ -18,6 +18,9 @@ export const rulesOf050 = {
   dropsPaths: false,
   hasBasicEncoder: false,
   hasBasicNodeFeatures: true,
+  matchesHeads: false,
+  splitsLabels: false,
+  weighsPixels: false,
 }
 
 export const rulesOf040 = {

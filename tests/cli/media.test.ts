@@ -47,7 +47,7 @@ describe('spoken words', () => {
 
   it('are served within a budget of sound for each request', async () => {
     const post = await server('of-words')
-    const sixMinutes = Buffer.from(wav(new Float32Array(360 * 8000), { rate: 8000, bits: 8 })).toString('base64')
+    const sixMinutes = Buffer.from(wav(Array(360 * 8000).fill(0), { rate: 8000, bits: 8 })).toString('base64')
     expect(await post([sixMinutes, sixMinutes])).toMatchObject({ status: 400, error: expect.stringContaining('600 seconds of sound') })
     expect(await post([sixMinutes])).toMatchObject({ status: 200, rows: 1 })
   })

@@ -97,3 +97,10 @@ it('finds 300 classes, which share the places of 64', slow, async () => {
   const rows = upTo(3000).map((id) => ({ id, ...(id < 2400 && { club: `c${id % 300}` }) }))
   expect(await accuracyOn(rows, links, (node) => `c${node % 300}`)).toBeGreaterThan(0.95)
 })
+
+it('takes the names from the column that --nodes names', slow, async () => {
+  const named = join(folder, 'named.csv')
+  writeFileSync(named, ['id,person,club', ...upTo(300).map((node) => [299 - node, node, node < 3 ? '' : clubs[node % 3]])].join('\n'))
+  await tutti('run', '--data', named, '--edges', edges, '--nodes', 'person', '--ignore', 'id', '--steps', '60', '--out', `${out}-named`)
+  expect((await tutti('predict', `${out}-named`, named, '--keep', 'person')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
+})

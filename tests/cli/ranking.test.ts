@@ -107,3 +107,15 @@ it.each([
   const { exitCode, stderr } = await tutti('fit', ...ridge, ...args, '--out', at('bad'))
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)])
 })
+
+it('asks whether a position is better if it is lower, and then puts it first', async () => {
+  const places = write('places.csv', [
+    'query,match,noise,position',
+    ...hits.map((hit) => [hit.query, hit.match, hit.noise, 9 - hit.grade].join()),
+  ])
+  const command = ['fit', places, ...ridge, '--within', 'query', '--out', at('places')]
+  expect((await tutti(...command)).stderr).toContain('add --better lower')
+  expect(await json(...command, '--better', 'lower')).toMatchObject({ ndcg10: expect.closeTo(1), verdict: { code: 'better' } })
+  expect(await json('evaluate', at('places'), places, '--out', at('places-scores'))).toMatchObject({ ndcg10: expect.closeTo(1) })
+  expect(ranksOf(await (await load(at('places'), { kind: 'ranking' })).predictRows(few))).toEqual([2, 1, 1])
+})

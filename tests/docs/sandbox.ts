@@ -30,6 +30,7 @@ export async function enterSandbox(name: string): Promise<string> {
   writeFileSync('sentences.csv', 'text\nthe film was good\nthe end is bad\n')
   writeFileSync('prompts.txt', 'once upon\nthe end\n')
   for (const name of ['train', 'test', 'prompts']) writeFileSync(`${name}.jsonl`, '{"prompt": "once", "completion": " upon"}\n'.repeat(10))
+  writeFileSync('plays.txt', 'ROMEO:\nA dog runs, and a cat follows.\n\n'.repeat(200))
   writeFileSync('pairs.csv', `en,de\n${'A dog runs.,Ein Hund rennt.\n'.repeat(10)}`)
   writeFileSync('hits.csv', 'query,passage\ngood film,the film was good\n')
   writeImages()

@@ -168,7 +168,6 @@ it.each([
 })
 
 it.each([
-  ['bert-classifier', { architectures: ['BertForTokenClassification'] }, ['leaves out the head classifier, so the model returns one']],
   ['mpnet', {}, ['leaves out the head lm_head']],
   ...['bert', 'roberta', 'distilbert', 'gpt2', 'vit', 'timm-resnet', ...Object.keys(families)].map((name) => [name, {}, []] as const),
 ] as const)('warns only if a head is left out: %s', async (name, changes, texts) => {
@@ -205,4 +204,9 @@ it('gives the greedy answers of transformers with SmolLM2', { ...slow, timeout: 
       decoder.append(0, token)
     }
   }
+})
+
+it('refuses a model whose task it lacks', async () => {
+  const tagger = changed('bert-classifier', { architectures: ['BertForTokenClassification'] })
+  await expect(loadPretrained(tagger)).rejects.toThrow('a model that tags words')
 })

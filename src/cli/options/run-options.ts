@@ -100,8 +100,19 @@ const rows = {
   edges: {
     path: { kind: 'table', keepsAddress: true },
     value: 'file',
-    doc: 'list of edges between the rows of --data, whose column id or first column names the nodes',
+    doc: 'list of edges between the rows of --data',
     parse: String,
+  },
+  nodes: { value: 'column', doc: 'with --edges: column that names the nodes (default: id or node, or else the first)', parse: String },
+  frame: {
+    value: 'upright|stored',
+    doc: 'whether the boxes of a rotated photo belong to it as a viewer shows it, or to its stored pixels (default: detected)',
+    parse: parseOneOf(['upright', 'stored'] as const),
+  },
+  masks: {
+    value: 'classes|objects',
+    doc: 'whether the values of a mask are classes, or number its objects (default: detected)',
+    parse: parseOneOf(['classes', 'objects'] as const),
   },
   target: { value: 'column', doc: 'column to predict: name, or number from 0 (default: the last column)', parse: String },
   task: {
@@ -169,7 +180,7 @@ const reading = {
   },
   missingValues: {
     value: 'a,b',
-    doc: 'texts that mean a missing value, like an empty field (default: ?, NA, NaN, null, None)',
+    doc: 'texts that mean a missing value, like an empty field (default: ?, NA, NaN, null, None); for masks, the unlabelled value',
     parse: parseCells,
     repeatable: true,
   },
@@ -333,7 +344,9 @@ export const runOptions: readonly RunOption[] = [
 
 /** The flags that apply only with `--data`. */
 export const ownOptions = [
-  ...runOptions.filter(({ name }) => ['target', 'task', 'split', 'model', 'loss', 'augment', 'edges'].includes(name)),
+  ...runOptions.filter(({ name }) =>
+    ['target', 'task', 'split', 'model', 'loss', 'augment', 'edges', 'nodes', 'frame', 'masks'].includes(name),
+  ),
   ...readingOptions,
 ]
 

@@ -28,6 +28,8 @@ export interface Example extends MediaFile {
   readonly boxes?: readonly Box[]
   /** The size of the image in the units of `boxes` (default: its pixels). With `isUpright`, the boxes never lie on their side. */
   readonly frame?: { readonly width: number; readonly height: number; readonly isUpright?: boolean }
+  /** Whether the boxes belong to the stored pixels, whatever the frame suggests. */
+  readonly isStored?: boolean
   /** The cell of the column by which the rows are held out. */
   readonly group?: string
   /** For a table: its other cells by their columns, in which the split looks for persons and times. */
@@ -43,6 +45,9 @@ export interface Collection {
   readonly targetColumn?: string
   /** The classes, if the source gives them an order. */
   readonly classes?: readonly string[]
+  /** For masks: what the user has said about their values, and the names of the unlabelled ones. */
+  readonly masks?: 'classes' | 'objects'
+  readonly unlabelled?: readonly string[]
   /** Whether a file that cannot be read is left out with a note (default: it is an error). */
   readonly skipsBroken?: boolean
   readonly examples: readonly Example[]

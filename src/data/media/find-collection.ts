@@ -2,11 +2,12 @@
 import { statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { ConfigError, DataError, TuttiError } from '../../base/errors.ts'
+import { present } from '../../base/present.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { filesFrom } from '../files/folder-entries.ts'
 import { isFolder, partFiles } from '../files/part-files.ts'
 import { remoteKind } from '../remote/remote-source.ts'
-import { type Collection, fileNouns, inputNameOf } from './collection.ts'
+import { type Collection, type Example, fileNouns, inputNameOf } from './collection.ts'
 import { forWorkers, offered } from './media-file.ts'
 import { findCocoFolders, isCoco, looksLikeCoco, readCoco } from './sources/coco.ts'
 import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
@@ -55,8 +56,14 @@ export async function openCollection(path: string, options: SourceOptions): Prom
   requireFit(collection, options)
   requirePixels(collection)
   const { examples, test } = collection
-  const offer = collection.skipsBroken ? offered : forWorkers
-  return { ...collection, examples: examples.map(offer), ...(test && { test: test.map(offer) }) }
+  const offer = (example: Example): Example => (collection.skipsBroken ? offered : forWorkers)(inFrame(example, options.frame))
+  const ofMasks = collection.target === 'mask' && present({ masks: options.masks, unlabelled: options.missingValues })
+  return { ...collection, ...ofMasks, examples: examples.map(offer), ...(test && { test: test.map(offer) }) }
+}
+
+function inFrame(example: Example, asked: SourceOptions['frame']): Example {
+  if (asked === 'stored') return { ...example, isStored: true }
+  return asked && example.frame ? { ...example, frame: { ...example.frame, isUpright: true } } : example
 }
 
 async function findSource(path: string, options: SourceOptions, isRequired: boolean): Promise<ReadSource | undefined> {
@@ -123,7 +130,10 @@ const tableOptions = {
 } as const
 
 function requireFit({ name, input, target, column }: Collection, options: SourceOptions): void {
-  const unused = Object.entries(tableOptions).find(([option]) => options[option as keyof typeof tableOptions] !== undefined)
+  const misplaced = (options.frame && target !== 'boxes' && 'frame') || (options.masks && target !== 'mask' && 'masks')
+  if (misplaced) throw new ConfigError(`data: ${misplaced} does not apply to ${name}, which has other labels (leave it out)`)
+  const given = { ...options, ...(target === 'mask' && { missingValues: undefined }) }
+  const unused = Object.entries(tableOptions).find(([option]) => given[option as keyof typeof tableOptions] !== undefined)
   if (unused && column === undefined)
     throw new ConfigError(
       faultText(`data: ${unused[1]} does not apply to ${name}`, 'a table', 'files with their own labels', 'leave it out'),

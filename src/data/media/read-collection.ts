@@ -3,8 +3,9 @@ import { shownText } from '../../base/text/fault-text.ts'
 import { note } from '../../base/warn.ts'
 import { textList } from '../readers/reader.ts'
 import type { Collection } from './collection.ts'
+import type { LabelOptions } from './sources/source.ts'
 
-interface CollectionOptions {
+interface CollectionOptions extends LabelOptions {
   /** For a table: the column of the labels (default: the last one). */
   readonly target?: string
   /** The kind of the labels; `text` means transcripts (default: detected). */
@@ -13,7 +14,7 @@ interface CollectionOptions {
   readonly ignore?: readonly string[]
   /** For a table: a column such as the speaker, for the option `split: 'by:COLUMN'` of the run. */
   readonly group?: string
-  /** For a table: the labels that mean that a row has none (default: ?, NA, NaN, null and None, except in transcripts). */
+  /** The labels that mean that a row has none (default: ?, NA, NaN, null and None, except in transcripts). For masks: the unlabelled value. */
   readonly missingValues?: readonly string[]
 }
 
@@ -30,6 +31,8 @@ export async function readCollection(path: string, options: CollectionOptions = 
     ignore: textList,
     group: kinds.text,
     missingValues: textList,
+    frame: oneOf('upright', 'stored'),
+    masks: oneOf('classes', 'objects'),
   })
   const { openCollection } = await import('./find-collection.ts')
   return await openCollection(path, { ...options, note: (text) => note(shownText(text)) })

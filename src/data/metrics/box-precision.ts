@@ -11,6 +11,8 @@ export interface Box {
   readonly height: number
   /** Whether the box has many objects that were not labelled one by one. Predictions in it are neither right nor wrong. */
   readonly isCrowd?: boolean
+  /** Pascal VOC marks objects that are hard to recognise. A model learns them, but the score ignores them. */
+  readonly isDifficult?: boolean
 }
 
 export interface FoundBox extends Box {
@@ -49,7 +51,8 @@ export interface BoxMatches {
 
 /** In the order of their scores, predictions take the free true box of their class that they overlap most. */
 export function matchBoxes(truths: readonly Box[], found: readonly FoundBox[]): BoxMatches {
-  const [single, crowds] = [truths.filter((box) => !box.isCrowd), truths.filter((box) => box.isCrowd)]
+  const single = truths.filter((box) => !box.isCrowd && !box.isDifficult)
+  const unscored = truths.filter((box) => box.isCrowd || box.isDifficult)
   const taken = new Int32Array(single.length)
   const ranked = found.toSorted((a, b) => b.score - a.score)
   const matches = ranked.map((box) => {
@@ -64,7 +67,7 @@ export function matchBoxes(truths: readonly Box[], found: readonly FoundBox[]): 
       if (best >= 0) {
         taken[best] |= bit
         match.right |= bit
-      } else if (crowds.some((crowd) => overlapWith(crowd) >= threshold)) match.ignored |= bit
+      } else if (unscored.some((truth) => overlapWith(truth) >= threshold)) match.ignored |= bit
     }
     return match
   })

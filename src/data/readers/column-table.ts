@@ -25,6 +25,7 @@ import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
 import { plainColumns } from './table-dataset.ts'
 import type { TablePlan } from './splits/table-plan.ts'
+import { textOfLabels } from '../label-lists.ts'
 import { isMessages } from '../conversation.ts'
 
 /** Consecutive rows of a format with typed values, stored by column. */
@@ -156,7 +157,11 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
     const values = parts[0].concat(...parts.slice(1)).slice(0, length)
     // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
     const fieldOf = cachedByValue((value) =>
-      value === Infinity || value === -Infinity ? '' : (textOf(names?.[c] === 'tools' ? toolsAsText(value) : value, order) ?? ''),
+      value === Infinity || value === -Infinity
+        ? ''
+        : (textOf(names?.[c] === 'tools' ? toolsAsText(value) : value, order) ??
+          (names?.[c] === options.target ? textOfLabels(value) : '') ??
+          ''),
     )
     return (c === 0 || order || options.missingValues ? values : decisiveValues(values)).map(fieldOf)
   })
@@ -271,7 +276,7 @@ const toolsAsText = (value: unknown): unknown => (Array.isArray(value) && value.
 
 function written(value: object): string {
   const plain = value instanceof Uint8Array ? Buffer.from(value) : value
-  return JSON.stringify(plain, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part))
+  return JSON.stringify(plain, (_, part: unknown) => (typeof part === 'bigint' ? JSON.rawJSON(String(part)) : part))
 }
 
 /** Converts typed values to the cells of a {@link Table}. */
@@ -338,7 +343,9 @@ class ValueCells {
         else if (typeof value === 'bigint' && !isText) cells[cell] = Number(value)
         else {
           cells[cell] = Number.NaN
-          const number = this.#numberOf(order ? textOf(value, order) : hasTools ? toolsAsText(value) : value)
+          const number = this.#numberOf(
+            order ? textOf(value, order) : hasTools ? toolsAsText(value) : (role === 'label' && textOfLabels(value)) || value,
+          )
           if (number === undefined) throw this.#nested(block, c, from + r)
           words[2 * cell] = number
         }

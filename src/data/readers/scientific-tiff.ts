@@ -1,9 +1,11 @@
 /** Microscopes and satellites write TIFF files with floats, signed integers, infrared bands and stacks. sharp would cast them to a photo. */
+import { basename } from 'node:path'
+import { warnOnce } from '../../base/warn.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt } from '../files/file-fault.ts'
 import { fieldOf, isTiff, withField } from './tiff-fields.ts'
 
-const tag = { extraSamples: 338, sampleFormat: 339 } as const
+const tag = { bitsPerSample: 258, extraSamples: 338, sampleFormat: 339 } as const
 const unsigned = 1
 /** Maps mark missing pixels with such values as −9999 and −32768. */
 const missingBelow = -9998
@@ -22,6 +24,8 @@ export interface Levels {
 /** Undefined for an image of unsigned integers with at most 16 bits. @throws {DataError} for a stack of images */
 export async function wideLevels(content: Uint8Array, path: string): Promise<Levels | undefined> {
   if (!isTiff(content)) return undefined
+  if (fieldOf(content, tag.bitsPerSample)[0] === 64)
+    throw faultAt({ area: 'images', path }, 'the levels have too many bits', 'at most 32', '64', 'save them as float32')
   const sharp = await loadSharp()
   const { depth, space, pages = 1, width, height } = await sharp(content).metadata()
   // A smaller second page is only a preview.
@@ -62,7 +66,7 @@ export function rangeOf({ data }: Levels): LevelRange {
 export async function asPhoto(content: Uint8Array, path: string, range?: LevelRange | 'own'): Promise<Uint8Array> {
   if (!isTiff(content)) return content
   const levels = await wideLevels(content, path)
-  if (!levels) return await withoutExtraBand(content)
+  if (!levels) return await withoutExtraBand(content, path)
   if (range) return await scaled(levels, range === 'own' ? rangeOf(levels) : range)
   // sharp takes colours from 0 to 1, and grey levels from 0 to 255.
   const [lowest, highest] = rangeOf(levels)
@@ -85,9 +89,11 @@ async function scaled({ data, ...raw }: Levels, [black, white]: LevelRange): Pro
 }
 
 /** A second or fourth band is opacity only if the file says so. Aerial photos have infrared there. */
-async function withoutExtraBand(content: Uint8Array): Promise<Uint8Array> {
+async function withoutExtraBand(content: Uint8Array, path: string): Promise<Uint8Array> {
   if (fieldOf(content, tag.extraSamples)[0] !== 0) return content
   const image = (await loadSharp())(content, { ignoreIcc: true, autoOrient: true })
   const { space } = await image.metadata()
-  return space === 'cmyk' ? content : await image.removeAlpha().toColourspace(space).png({ compressionLevel: 0 }).toBuffer()
+  if (space === 'cmyk') return content
+  warnOnce(tag, `${basename(path)} has a further band, such as infrared, which the model does not read`)
+  return await image.removeAlpha().toColourspace(space).png({ compressionLevel: 0 }).toBuffer()
 }

@@ -8,26 +8,32 @@ import type { Prediction, PredictOptions, RowsToPredict } from '../../nn/inferen
 import { Pipeline } from '../pipeline.ts'
 import type { AnyEstimator } from '../table.ts'
 import { oneQueryNote, queriesOfRows } from './query-column.ts'
+import type { Direction } from './score-ranking.ts'
 
 /** A regressor whose predictions order the rows of each query. Its file is that of a pipeline, with the note `within`. */
 export class Ranker extends Pipeline {
   /** The column with the query of each row. It is no feature. */
   readonly within: string
+  /** Whether a higher or a lower target is better. A higher score is always better. */
+  readonly better: Direction
 
-  constructor(steps: Pipeline['steps'], within: string) {
+  constructor(steps: Pipeline['steps'], within: string, better: Direction = 'higher') {
     super(steps)
     this.within = within
+    this.better = better
   }
 
   /** @internal */
-  static of(regressor: Pipeline, within: string): Ranker {
-    return Pipeline.ofFitted(regressor.steps_ as [AnyEstimator], new Ranker(regressor.steps, within)) as Ranker
+  static of(regressor: Pipeline, within: string, better: Direction): Ranker {
+    return Pipeline.ofFitted(regressor.steps_ as [AnyEstimator], new Ranker(regressor.steps, within, better)) as Ranker
   }
 
   /** @internal */
   static read(path: string): Ranker {
     const bytes = readSaved(path)
-    return buildFromSafetensors(bytes, path, ({ within }) => Ranker.of(Pipeline.from(bytes, path)!, within))
+    return buildFromSafetensors(bytes, path, ({ within, better }) =>
+      Ranker.of(Pipeline.from(bytes, path)!, within, better === 'lower' ? better : 'higher'),
+    )
   }
 
   /** Predicts the score of each row, and its rank in its query, from 1. Rows without the column {@link within} form one query. */
@@ -54,6 +60,6 @@ export class Ranker extends Pipeline {
 
   override toBytes(): Uint8Array {
     const { tensors, metadata } = decodeSafetensors(super.toBytes(), 'Ranker')
-    return encodeSafetensors(tensors, { ...metadata, within: this.within })
+    return encodeSafetensors(tensors, { ...metadata, within: this.within, better: this.better })
   }
 }

@@ -10,6 +10,11 @@ const depths = [10, 5, 3, 1]
 const highestGrade = 30
 const shownQueries = 5
 
+/** With positions, the best row of a query gets this grade, and its worst one gets 0. */
+const gradeOfFirst = 4
+
+export type Direction = 'higher' | 'lower'
+
 /** The rows of one query, from the highest score to the lowest. */
 interface Ranked {
   readonly name: string
@@ -17,11 +22,25 @@ interface Ranked {
   readonly scores: readonly number[]
 }
 
-/** Undefined if no query has two rows with a grade. @param grades - NaN marks a row that is left out */
-export function scoreRanking(queries: Queries, grades: ArrayLike<number>, scores: ArrayLike<number>): OrderScores | undefined {
+/**
+ * Undefined if no query has two rows with a grade.
+ * @param targets - NaN marks a row that is left out
+ * @param better - With `lower`, the order of the targets in a query gives the grades
+ */
+export function scoreRanking(
+  queries: Queries,
+  targets: ArrayLike<number>,
+  scores: ArrayLike<number>,
+  better: Direction = 'higher',
+): OrderScores | undefined {
   const all = Array.from(rowsByQuery(queries.codes), ([code, rows]): Ranked => {
-    const order = rows.filter((row) => !Number.isNaN(grades[row])).sort((a, b) => scores[b] - scores[a])
-    return { name: queries.values[code], grades: order.map((row) => grades[row]), scores: order.map((row) => scores[row]) }
+    const order = rows.filter((row) => !Number.isNaN(targets[row])).sort((a, b) => scores[b] - scores[a])
+    const own = order.map((row) => targets[row])
+    return {
+      name: queries.values[code],
+      grades: better === 'lower' ? gradesOfPositions(own) : own,
+      scores: order.map((row) => scores[row]),
+    }
   })
   const ranked = all.filter((query) => query.grades.length > 1)
   if (ranked.length === 0) return undefined
@@ -44,9 +63,17 @@ export function scoreRanking(queries: Queries, grades: ArrayLike<number>, scores
     size: ranked.length,
     unit: 'queries',
     ...certaintyOf(metrics[0], varianceOfMean(main.own), varianceOfMean(leads)),
-    method: methodText(ranked, all.length - ranked.length, areAmounts),
+    method: methodText(ranked, all.length - ranked.length, areAmounts) + (better === 'lower' ? ofPositions : ''),
     examples: examplesOf(ranked, main.own),
   }
+}
+
+const ofPositions = ` The grades fall evenly from ${gradeOfFirst} for the lowest target of a query to 0 for its highest.`
+
+function gradesOfPositions(positions: readonly number[]): number[] {
+  const worstFirst = [...new Set(positions)].sort((a, b) => b - a)
+  const grades = new Map(worstFirst.map((position, at) => [position, (gradeOfFirst * at) / Math.max(1, worstFirst.length - 1)]))
+  return positions.map((position) => grades.get(position)!)
 }
 
 const hasGain = ({ grades }: Ranked): boolean => grades.some((grade) => grade > 0)

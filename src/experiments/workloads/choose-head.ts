@@ -31,13 +31,31 @@ export function chooseHead(given: TrainedModel, data: Dataset, { loss, isAsked, 
   return oldStd?.length === std.length && oldStd.every(isAlike) ? given : fresh
 }
 
+/** Gives the outputs of a pretrained classifier the names of the user's classes, if those are its numbers or differ only in case. */
+export function withClassNames(given: TrainedModel, { classes }: Dataset): TrainedModel {
+  const own = given.origin && given.classes
+  if (!own || !classes || classes.every((name) => own.includes(name))) return given
+  const byName = own.map((name) => classes.find((other) => other.toLowerCase() === name.toLowerCase()) ?? name)
+  const numbers = classes.length === own.length ? own.map((_, at) => String(at)) : []
+  const names = [byName, numbers].find((all) => classes.every((name) => all.includes(name)))
+  return names ? new TrainedModel(given.model, given.values, { ...given.table, classes: names }) : given
+}
+
+/** Whether a pretrained model gives one score, as a reranker does, and the rows have the labels 0 and 1 for it. */
+export function scoresLabels({ model, origin }: TrainedModel, { classes }: Dataset): boolean {
+  const hasScore = model.parameters.some(({ name, shape }) => name === 'head.weight' && shape[0] === 1)
+  const isInUnits = model.graph.nodes.some(({ layer }) => layer === unitsLayer)
+  return origin !== undefined && hasScore && !isInUnits && /^(0,1|false,true|no,yes)$/i.test(String(classes))
+}
+
 /** The deviations and the means of the targets that {@link inUnitsOf} has built into a model. Empty if it has none. */
 function unitsOf({ model }: TrainedModel): (readonly number[])[] {
   return model.graph.nodes.flatMap((node) => (node.op === 'constant' && node.layer === unitsLayer ? [node.attrs.values] : []))
 }
 
 /** Whether the last layer of a model was made for such targets, although it has no names for them. */
-function wasMadeFor(given: TrainedModel, { target, classes, targetNames, featureNames }: Dataset, loss: Loss, isAsked: boolean): boolean {
+function wasMadeFor(given: TrainedModel, data: Dataset, loss: Loss, isAsked: boolean): boolean {
+  const { target, classes, targetNames, featureNames } = data
   if (loss === 'model' || !target) return true
   const { model, table } = given
   const { shape } = outputNamed(model.graph, 'output')
@@ -45,6 +63,7 @@ function wasMadeFor(given: TrainedModel, { target, classes, targetNames, feature
   const fits = width === elementsPerSample(shape)
   if (table.labels) return fits && loss === 'binary-cross-entropy' && (targetNames ?? []).every((name) => table.labels!.includes(name))
   if (!classes && loss !== 'mean-squared-error' && namesClasses(target, shape)) return true
+  if (loss === 'binary-cross-entropy' && scoresLabels(given, data)) return true
   if (table.classes || table.origin) return false
   // A new head has one row of outputs, so it cannot predict positions or pixels.
   if (shape.length > 2 && rowLength(target) > 1) return true

@@ -10,7 +10,8 @@ import { ownDefaults } from './own-defaults.ts'
 import { requireTarget, withTestPairs, withTestShare } from './table-workload.ts'
 import type { OwnWorkload, WorkloadOptions } from './workload.ts'
 import { hasLabels, learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
-import { chooseHead, isFromPyTorch } from './choose-head.ts'
+import { chooseHead, isFromPyTorch, scoresLabels, withClassNames } from './choose-head.ts'
+import { rowRulesOf } from '../../run/launch/same-rows.ts'
 import { hasRounds, ownWorkload } from './own-workload.ts'
 
 /** Options of `runWorkload` for a model that is already trained. */
@@ -27,14 +28,17 @@ export interface FineTuning extends WorkloadOptions {
  */
 export function fineTuningWorkload(
   rows: Dataset,
-  given: TrainedModel,
+  opened: TrainedModel,
   id: string,
   options: FineTuning & { readonly findsNoAnswers?: boolean },
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { seed = 1, adapt, freeze = [], until, train, system } = options
+  const { matchesHeads } = rowRulesOf(options.resume)
+  const given = matchesHeads ? withClassNames(opened, rows) : opened
+  const ofScore = matchesHeads && scoresLabels(given, rows) ? 'binary-cross-entropy' : undefined
   const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows) && !hasLabels(given.table.text!, rows)
   const continuesTexts = hasAnswers || (rows.target === undefined && predictsTokens(given.model))
-  const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : undefined))
+  const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : ofScore))
   if (!continuesTexts && objective.loss !== 'model') requireTarget(rows)
   const data = hasAnswers ? withTestPairs(rows, ownDefaults.fineTuning.testPairs, seed) : withTestShare(rows, seed)
   const headed = continuesTexts ? given : chooseHead(given, data, { loss: objective.loss, isAsked: train?.loss !== undefined, seed })

@@ -1,6 +1,8 @@
 /** The workload for the user's recordings, images or clips. */
 import { randomUUID } from 'node:crypto'
 import { ConfigError } from '../../base/errors.ts'
+import { sumOf } from '../../base/sums.ts'
+import { storedValues } from '../../data/disk/blocks.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -12,9 +14,10 @@ import { callingThread } from '../../data/splits/calling-thread.ts'
 import type { AugmentationSpec } from '../../engine/rows/augmentation.ts'
 import { fabricOf } from '../../fabric/host-choice.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
-import { objectives } from '../../nn/media/objectives.ts'
+import { maskLoss, objectives } from '../../nn/media/objectives.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
+import { rowRulesOf } from '../../run/launch/same-rows.ts'
 import { startWorkers } from '../../run/launch/start-workers.ts'
 import { inUnitsOf } from '../../run/prepare/preprocess.ts'
 import { chooseHead } from './choose-head.ts'
@@ -72,7 +75,8 @@ function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: Medi
   if (adapt !== undefined) throw new ConfigError('run: adapters do not apply — expected a pretrained classifier (freeze the body instead)')
   const network = withFrozen(withHead(chosen, data, options), freeze)
   const { batchRows, epochs, flops, learningRates, weightDecay, warmupSteps } = defaults
-  const affordable = Math.floor(flops / (3 * network.model.flopsPerSample * data.rows))
+  const isWeighted = chosen.target.kind === 'mask' && rowRulesOf(options.resume).weighsPixels
+  const affordable = Math.floor((isWeighted ? defaults.flopsForMasks : flops) / (3 * network.model.flopsPerSample * data.rows))
   const globalBatchSize = Math.min(data.rows, batchRows)
   const enough = Math.ceil((defaults.steps * globalBatchSize) / data.rows)
   const augmentation = augment && !hasRounds(system) && augmentationOf(chosen)
@@ -81,6 +85,7 @@ function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: Medi
     model: () => network,
     recipe: {
       ...objectives[chosen.target.kind],
+      ...(isWeighted && { loss: maskLoss(pixelShares(data, chosen.target.classes.length)) }),
       optimizer: optim.adamW({ learningRate, weightDecay }),
       schedule: schedule.warmup(warmupSteps, schedule.cosine()),
       globalBatchSize,
@@ -89,6 +94,14 @@ function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: Medi
     epochs: Math.max(epochs.least, Math.min(epochs.most, affordable, enough)),
     evaluations: 10,
   })
+}
+
+/** The share of each class among the labelled pixels. */
+function pixelShares({ target }: Dataset, classes: number): number[] {
+  const counts = new Float64Array(classes)
+  for (const block of storedValues(target!)) for (const label of block) if (label >= 0) counts[label]!++
+  const total = sumOf(counts)
+  return Array.from(counts, (count) => count / total)
 }
 
 /** Classes and values get their last layer as in fine-tuning. */

@@ -36,22 +36,31 @@ const mostNodes = 2 ** 24 - 1
 /** The scores estimate shares. This factor turns them into logits. */
 const logitsPerScore = 10
 
-/** The column with the names of the nodes. */
-export const nodeColumnOf = (names: readonly string[]): string | undefined =>
-  names.find((name) => /^(node[ _]?)?id$|^node$/i.test(name)) ?? names[0]
+/** The column with the names of the nodes. @throws {ConfigError} if the user has named one that does not exist */
+export function nodeColumnOf(names: readonly string[], asked: string | undefined): string | undefined {
+  if (asked === undefined) return names.find((name) => /^(node[ _]?)?id$|^node$/i.test(name)) ?? names[0]
+  if (names.includes(asked)) return asked
+  throw new ConfigError(faultText('run: the table has no such column of nodes', `one of ${listed(names)}`, asked, 'check --nodes'))
+}
 
 /** @param edges - The result of `readEdges` @param id - The name in the record */
 export function nodeWorkload(
   table: Dataset,
   edges: Dataset,
   id: string,
-  { seed = 1, system, resume, model: layers }: WorkloadOptions & { readonly model: unknown },
+  {
+    seed = 1,
+    system,
+    resume,
+    model: layers,
+    nodes: asked,
+  }: WorkloadOptions & { readonly model: unknown; readonly nodes?: string | undefined },
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
   const hidden = typeof layers === 'string' ? hiddenUnitsOf(layers) : undefined
   if (!hidden) throw new ConfigError(`run: the model does not apply to a graph — expected hidden layer sizes, such as ${defaults.model}`)
   requireTarget(table)
   const { classes, name, targetName, featureNames = [] } = table
-  const column = nodeColumnOf(featureNames)
+  const column = nodeColumnOf(featureNames, asked)
   if (!classes || column === undefined)
     throw new ConfigError(`run: ${name} is no table of nodes — expected a header, a column of names, and a target with classes`)
   if (!resume) requireKnownClasses(table)
@@ -123,7 +132,9 @@ function numberNodes(sets: readonly Dataset[], place: number, { vocabulary, feat
   const column = sets[0]!.featureNames![place]
   const alone = names.slice(vocabulary.length)
   if (nodesOfSets.flat().every((node) => node >= vocabulary.length)) {
-    const fix = sets[0]!.categories?.[place] ? 'write them alike, and name their column id' : `read the table with keys: ['${column}']`
+    const fix = sets[0]!.categories?.[place]
+      ? 'write them alike, or name their column with --nodes'
+      : `read the table with keys: ['${column}']`
     const [expected, got] = [vocabulary, alone].map((some) => listed(some.slice(0, 3)))
     throw new DataError(faultText('run: no node of the table has an edge', `names such as ${expected}`, got!, fix))
   }
@@ -132,7 +143,7 @@ function numberNodes(sets: readonly Dataset[], place: number, { vocabulary, feat
   const [rows, distinct] = [nodesOfSets.flat().length, new Set(nodesOfSets.flat()).size]
   if (rows > 3 * distinct) {
     const [what, got] = [`run: the column ${column} does not name the nodes`, `${distinct} names in ${rows} rows`]
-    throw new DataError(faultText(what, 'one row for each node', got, 'name their column id, and do not ignore it'))
+    throw new DataError(faultText(what, 'one row for each node', got, 'name their column with --nodes, and do not ignore it'))
   }
   if (alone.length > 0) note(shownText(`the table has ${counted(alone.length, 'node')} without an edge, such as ${alone[0]}`))
   return { names, nodesOfSets }

@@ -72,6 +72,21 @@ export const ownDefaults = {
     /** The most rows that are held out. */
     testRows: 1000,
   },
+  /** The model for a plain text, and its training with AdamW. */
+  languageModel: {
+    name: 'transformer-lm',
+    split: 'last:10%',
+    size: { width: 128, layers: 4, heads: 4 },
+    vocabulary: 1024,
+    /** The length of a row, and of the longest text that the model can write. */
+    tokens: 128,
+    learningRate: 0.003,
+    weightDecay: 0.1,
+    warmupSteps: 100,
+    batchRows: 8,
+    steps: 2000,
+    epochs: { least: 1, most: 10 },
+  },
   /** The network for the classes of a graph's nodes, and its training with AdamW. */
   nodes: {
     model: 'mlp:128',
@@ -93,6 +108,8 @@ export const ownDefaults = {
     /** A run ends after this many steps or floating-point operations, as long as the number of epochs stays within `epochs`. */
     steps: 4000,
     flops: 3e12,
+    /** Rare classes are found late. */
+    flopsForMasks: 4.8e12,
     epochs: { least: 8, most: 100 },
   },
 } as const

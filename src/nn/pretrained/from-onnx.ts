@@ -67,14 +67,14 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
   const isSequence = shape.length === 3 && shape[1] === steps && output !== 'logits'
   if (shape[0] !== 'batch' || (shape.length !== 2 && !isSequence))
     throw refuse('has an unsupported output', 'embeddings, or scores for each text', formatShape(shape))
-  const classes = output === 'logits' ? config.classes(Number(shape[1])) : undefined
+  const outputNames = output === 'logits' ? config.outputNames(Number(shape[1])) : {}
   const readSteps = isSequence ? readEmbedding : readPromptAndWidth
   const { pool, prompt } = isSequence || output === 'sentence_embedding' ? await readSteps(folder) : {}
   // The graph already contains the settings of the architecture.
   config.skip(Object.keys(config.json))
   return {
     model: pool ? pooled(model, pool, padding) : model,
-    table: { text: { ...text, ...(prompt && { prompt }) }, ...(classes && { classes }) },
+    table: { text: { ...text, ...(prompt && { prompt }) }, ...outputNames },
     valuesOf: (spec) => values[spec.name]!,
   }
 }

@@ -19,8 +19,16 @@ const mostCharacters = 4e6
 /** A pair of tokens is the number `first * pairBase + second`. */
 const pairBase = 2 ** 15
 
-/** @param size - The most tokens, below 32768 @returns the content of a `tokenizer.json`, and its number of tokens */
-export function learnTokenizer(texts: readonly string[], size: number): { readonly json: string; readonly size: number } {
+/**
+ * @param size - The most tokens, below 32768
+ * @param form - A sentence gets a space before it and the end token after it
+ * @returns the content of a `tokenizer.json`, and its number of tokens
+ */
+export function learnTokenizer(
+  texts: readonly string[],
+  size: number,
+  form: 'sentences' | 'running text' = 'sentences',
+): { readonly json: string; readonly size: number } {
   const names = byteNames()
   const merges: [string, string][] = []
   for (const [first, second] of frequentPairs(countWords(texts), size - specialTokens.length)) {
@@ -33,9 +41,9 @@ export function learnTokenizer(texts: readonly string[], size: number): { readon
   const single = [{ Sequence: { id: 'A', type_id: 0 } }, { SpecialToken: { id: '<end>', type_id: 0 } }]
   const json = JSON.stringify({
     added_tokens: specialTokens.map((content, id) => ({ id, content, special: true, normalized: false })),
-    normalizer: { type: 'Sequence', normalizers: [{ type: 'NFC' }, { type: 'Prepend', prepend: ' ' }] },
+    normalizer: { type: 'Sequence', normalizers: [{ type: 'NFC' }, ...(form === 'sentences' ? [{ type: 'Prepend', prepend: ' ' }] : [])] },
     pre_tokenizer: { type: 'Sequence', pretokenizers: [words, bytes] },
-    post_processor: { type: 'TemplateProcessing', single },
+    post_processor: form === 'sentences' ? { type: 'TemplateProcessing', single } : null,
     decoder: bytes,
     model: { type: 'BPE', vocab: Object.fromEntries(all.map((name, id) => [name, id])), merges },
   })
@@ -48,6 +56,11 @@ function byteNames(): string[] {
   return upTo(256).map((byte) => String.fromCharCode((byte > 32 && byte < 127) || (byte > 160 && byte !== 173) ? byte : next++))
 }
 
+const everyWord = new RegExp(wordPattern, 'gu')
+
+/** The parts of a text that no token crosses. */
+export const wordsOf = (text: string): string[] => text.normalize().match(everyWord) ?? []
+
 interface Word {
   readonly tokens: number[]
   count: number
@@ -55,10 +68,9 @@ interface Word {
 
 function countWords(texts: readonly string[]): Word[] {
   const stride = Math.ceil(texts.reduce((sum, { length }) => sum + length, 1) / mostCharacters)
-  const pattern = new RegExp(wordPattern, 'gu')
   const words = new Map<string, Word>()
   for (let row = 0; row < texts.length; row += stride)
-    for (const word of ` ${texts[row]!.normalize()}`.match(pattern)!)
+    for (const word of wordsOf(` ${texts[row]!}`))
       words.getOrInsertComputed(word, () => ({ tokens: [...Buffer.from(word)], count: 0 })).count++
   return [...words.values()]
 }

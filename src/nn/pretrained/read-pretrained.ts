@@ -56,6 +56,7 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
   const source = { name: origin.name.replace(/.*[/:]/, '') || 'pretrained', config, folder, options }
   const type = typeOf(config)
   const isSupported = Object.hasOwn(architectures, type)
+  if (isSupported) requireKnownTask(config, origin.name)
   // The weights of an unsupported architecture are not downloaded in vain.
   using weights = isSupported ? await Weights.open(folder) : undefined
   if (weights) for (const key of ['quantization_config', 'pruned_heads', 'transformers_weights']) config.none(key)
@@ -81,6 +82,20 @@ export async function readPretrained(from: string | ModelFolder, options: Pretra
   warnOfUnusedSettings(folder)
   const warning = weights && !config.ownClass() ? headWarning(origin.name, weights, built) : undefined
   return { model: built.model, values, table, folder, config, type, names: built.names, warning }
+}
+
+const missingTasks = {
+  ForTokenClassification: 'tags words',
+  ForQuestionAnswering: 'marks answers in a text',
+  ForMultipleChoice: 'chooses among answers',
+}
+
+/** Without its head, such a model would answer with embeddings. */
+function requireKnownTask(config: Settings, name: string): void {
+  const [, task] = Object.entries(missingTasks).find(([ending]) => config.isClass(ending)) ?? []
+  if (task === undefined) return
+  const [expected, fix] = ['a classifier, a language model or an encoder', 'to train a classifier, use the model that it began as']
+  throw new DataError(faultText(`${name}: tutti cannot do its task`, expected, `a model that ${task}`, fix))
 }
 
 /** A single ONNX file has no tokenizer, so it does not help a model that writes text. */

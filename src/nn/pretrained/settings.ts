@@ -98,11 +98,13 @@ export class Settings {
     return this.get<readonly string[]>('architectures', kinds.array, []).find((name) => !usualClasses.test(name))
   }
 
-  /** The names of the `count` classes of a classifier. Undefined if its outputs are not classes that exclude each other. */
-  classes(count: number): readonly string[] | undefined {
-    if (count < 2 || ['multi_label_classification', 'regression'].includes(this.json['problem_type'] as string)) return undefined
-    const names = this.get<Readonly<Record<number, unknown>>>('id2label', kinds.object, {})
-    return Array.from({ length: count }, (_, number) => (typeof names[number] === 'string' ? names[number] : String(number)))
+  /** The names of the `count` outputs of a head: classes that exclude each other, or labels that do not. Values have none. */
+  outputNames(count: number | undefined): { readonly classes?: readonly string[]; readonly labels?: readonly string[] } {
+    const problem = this.json['problem_type']
+    if (count === undefined || count < 2 || problem === 'regression') return {}
+    const given = this.get<Readonly<Record<number, unknown>>>('id2label', kinds.object, {})
+    const names = Array.from({ length: count }, (_, number) => (typeof given[number] === 'string' ? given[number] : String(number)))
+    return problem === 'multi_label_classification' ? { labels: names } : { classes: names }
   }
 }
 

@@ -2,7 +2,7 @@ import { type DeviceChoice, deviceOptions } from '../../nn/device-choice.ts'
 import type { EvaluateFlags, EvaluationFacts } from './evaluation.ts'
 import { type RowReading, rowReadingChecks } from '../predict/file-reading.ts'
 import { asScript, scriptChecks, type ScriptOptions, withTyped } from '../as-script.ts'
-import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
+import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { pathOfTable } from '../read/load-data.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 import { spreadOptions } from '../../run/options/known-options.ts'
@@ -17,6 +17,7 @@ const ownChecks = {
   generate: kinds.flag,
   tokens: kinds.count,
   saveRows: kinds.flag,
+  frame: oneOf('upright', 'stored'),
 }
 
 const known = { ...ownChecks, ...rowReadingChecks, ...pickWorkerOptions(spreadOptions), ...deviceOptions, ...scriptChecks }

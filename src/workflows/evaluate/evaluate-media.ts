@@ -17,7 +17,7 @@ import { refuseOthers } from '../flags.ts'
 import { workerOptionNames } from '../../base/worker-option-names.ts'
 
 const applying = [
-  ...['target', 'rows', 'out', 'saveRows', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter'],
+  ...['target', 'rows', 'out', 'saveRows', 'sheet', 'headerRow', 'encoding', 'header', 'delimiter', 'frame'],
   ...Object.keys(deviceOptions),
   ...workerOptionNames,
 ]

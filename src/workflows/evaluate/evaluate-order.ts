@@ -50,7 +50,7 @@ export async function evaluateOrder(opened: Opened, paths: Paths, flags: Evaluat
 
 async function scoreQueries(job: RowJob, file: string, flags: EvaluateFlags): Promise<OrderScores> {
   const { opened } = job
-  const { within } = rankerOf(opened)!
+  const { within, better } = rankerOf(opened)!
   const queries = await readQueries(job, [file], within, flags)
   if (!queries) throw new DataError(shownText(`evaluate: ${basename(file)} has no queries — expected ${within}, as in training`))
   const model = { ...opened.answerer, target: readProfile(opened.file!)?.table?.target }
@@ -60,7 +60,7 @@ async function scoreQueries(job: RowJob, file: string, flags: EvaluateFlags): Pr
   const reader = new TruthReader(rules)
   const grades = new GrowableArray('float64')
   for (const [cells] of blocks) grades.append(reader.read([{ column: kept[0]!, cells: cells! }]).targets)
-  const order = scoreRanking(queries, grades.view(), values)
+  const order = scoreRanking(queries, grades.view(), values, better)
   if (order) return order
   throw new DataError(`evaluate: ${basename(file)} has nothing to rank — expected a query with at least two graded rows`)
 }

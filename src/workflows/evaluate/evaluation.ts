@@ -28,6 +28,8 @@ export interface EvaluateFlags extends Omit<FileReading, 'device'>, DeviceChoice
   readonly tokens?: number
   /** Whether the report may show single rows. */
   readonly saveRows?: boolean
+  /** Whether the boxes of a rotated photo belong to it as a viewer shows it, or to its stored pixels (default: detected). */
+  readonly frame?: 'upright' | 'stored'
 }
 
 /** The result of an evaluation. The other keys are the scores of the task, such as `accuracy` or `rmse`. */

@@ -124,7 +124,7 @@ export function autofit(table: Dataset | string, options: ForecastOptions & File
  */
 export function autofit(
   table: Dataset | string,
-  options: TaskOptions<'ranking'> & { readonly within?: string } & FileOptions,
+  options: TaskOptions<'ranking'> & { readonly within?: string; readonly better?: 'higher' | 'lower' } & FileOptions,
 ): Promise<TaskResult<Ranker, 'explain'>>
 /** Learns which nodes are likely to be linked, and scores that on held-out edges. @param edges - The result of `data.readEdges` */
 export function autofit(edges: Dataset | string, options: TaskOptions<'links'> & FileOptions): Promise<TaskResult<LinkPredictor>>
@@ -201,7 +201,7 @@ async function fitTable(
     if (file?.error) warn(file.error.message)
     return result
   }
-  requireOptions('autofit', options, { ...known, task: oneOf('ranking', 'links'), within: kinds.text })
+  requireOptions('autofit', options, { ...known, task: oneOf('ranking', 'links'), within: kinds.text, better: oneOf('higher', 'lower') })
   if (options.embedColumns && options.embed === undefined)
     throw new ConfigError('autofit: embedColumns has no encoder — expected embed, too (name one, such as hf:OWNER/MODEL)')
   const ofSearch = searchOptions.find((name) => options[name] !== undefined)

@@ -45,7 +45,7 @@ const columnOptions = /^(categorical.?features|monotonic.?cst|nominal.?attribute
 export async function loadForFit(
   from: string,
   settings: FitSettings,
-  { resume, task, within, ...options }: WorkflowOptions,
+  { resume, task, within, better: _, ...options }: WorkflowOptions,
   output: Reporter,
 ): Promise<Dataset> {
   const rowRules = rulesOfFit(resume)

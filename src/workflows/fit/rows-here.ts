@@ -1,4 +1,5 @@
 import { givenWorkers, memoryOf } from '../../run/launch/spread.ts'
+import { requireOneLabel } from '../../data/label-lists.ts'
 import { atMostWorkers } from '../../estimators/at-most-workers.ts'
 import { largeModelNote } from '../../estimators/automl/search-budget.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
@@ -85,6 +86,7 @@ function goalOf({ classes }: Dataset, options: WorkflowOptions, estimator: objec
 async function settleColumns({ parts, refits, folder, listener, clock }: Workflow, options: WorkflowOptions) {
   const { embed, embedColumns, signal } = options
   if (!folder?.rowRules.isLenient) requireNoPlaceholders(parts.all)
+  if (folder?.rowRules.splitsLabels !== false) requireOneLabel(parts.all)
   const isBasic = folder?.rowRules.hasBasicEncoder === true
   const chosen = embeddedOf(parts.all, embed, embedColumns, 'embedColumns')
   const embedded = chosen && { ...chosen, isBasic }

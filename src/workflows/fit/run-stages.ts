@@ -48,7 +48,7 @@ export async function inStages<Candidate, Judged, Model extends { save(path: str
  */
 export async function runStages(place: RowPlace, options: WorkflowOptions, listener: WorkflowListener): Promise<Fitted> {
   const { embed, embedColumns, device, precision, ...ofFit } = options
-  const { estimator, split, test, weight, threshold, refit = true, task: __, within, flags: _, out, resume, ...others } = ofFit
+  const { estimator, split, test, weight, threshold, refit = true, task: __, within, better: ___, flags: _, out, resume, ...others } = ofFit
   const { table, task } = place
   const clock = listener.clock ?? new StageClock('hold out')
   clock.enter('hold out')

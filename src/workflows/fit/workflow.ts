@@ -44,6 +44,8 @@ export interface WorkflowOptions extends AutofitOptions {
   readonly task?: 'ranking' | 'links' | undefined
   /** For a ranking: the column with the query of each row (default: `qid` of a LIBSVM file). */
   readonly within?: string | undefined
+  /** For a ranking: whether a higher or a lower target is better (default: `higher`). */
+  readonly better?: 'higher' | 'lower' | undefined
   /** The flags of the command, which `tutti fit --resume` needs. */
   readonly flags?: object
 }

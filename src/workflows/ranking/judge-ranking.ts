@@ -16,13 +16,21 @@ import { rowsAtHand } from '../../estimators/trust/sample.ts'
 import { untested } from '../../estimators/trust/verdict.ts'
 import { type Judgement, likelyColumns } from '../fit/judge.ts'
 import type { Workflow } from '../fit/workflow.ts'
-import { scoreRanking } from '../../estimators/ranking/score-ranking.ts'
+import { type Direction, scoreRanking } from '../../estimators/ranking/score-ranking.ts'
 
 /** The limits for the importances, which need a prediction for each shuffle of each column. */
 const most = { rows: 2000, rowsOfQuery: 200, columns: 30 } as const
 
-/** Scores the order of the held-out queries. @param names - The name of each group of `workflow.parts` */
-export async function judgeRanking(workflow: Workflow, model: Pipeline, table: Dataset, names: readonly string[]): Promise<Judgement> {
+/** The queries of some rows. With `lower`, the rows have their targets negated. */
+type Grading = Queries & { readonly better: Direction }
+
+/** Scores the order of the held-out queries. `names` has the name of each group of `workflow.parts`. */
+export async function judgeRanking(
+  workflow: Workflow,
+  model: Pipeline,
+  table: Dataset,
+  { names, better }: { readonly names: readonly string[]; readonly better: Direction },
+): Promise<Judgement> {
   const { rule, all, train, test } = workflow.parts
   // The warnings about held-out rows refer to R², and those about groups advise another split.
   const warnings = (await fitWarnings(model, { rule, all, train })).filter(({ code }) => code !== 'groups')
@@ -32,7 +40,7 @@ export async function judgeRanking(workflow: Workflow, model: Pipeline, table: D
   const groups = foldRuleOf(test) as () => ArrayLike<number>
   const numbering = new NameCodes()
   for (const group of Array.from(groups())) numbering.add(names[group] ?? String(group))
-  const queries = numbering.finish()
+  const queries = { ...numbering.finish(), better }
   const order = await scoreQueries(model, test, queries)
   if (!order) return { ...unscored, verdict: untested('No held-out query has two rows.') }
   const verdict = orderVerdict(order, warnings)
@@ -41,18 +49,18 @@ export async function judgeRanking(workflow: Workflow, model: Pipeline, table: D
   return { ...unscored, order, verdict, importances, drivers: await driversOf(model, rowsAtHand(test), importances, verdict) }
 }
 
-async function scoreQueries(model: Pipeline, rows: Dataset, queries: Queries): Promise<OrderScores | undefined> {
+async function scoreQueries(model: Pipeline, rows: Dataset, queries: Grading): Promise<OrderScores | undefined> {
   const [scores, grades] = [new Float64Array(rows.rows), new Float64Array(rows.rows)]
   let row = 0
   await eachPrediction(model, rows, (score, grade) => {
     scores[row] = score
-    grades[row++] = grade
+    grades[row++] = queries.better === 'lower' ? -grade : grade
   })
-  return scoreRanking(queries, grades, scores)
+  return scoreRanking(queries, grades, scores, queries.better)
 }
 
 /** Measures how much the NDCG of the first queries drops if a column is shuffled. */
-async function rankColumns({ parts, listener, clock }: Workflow, model: Pipeline, test: Dataset, queries: Queries): Promise<Importance[]> {
+async function rankColumns({ parts, listener, clock }: Workflow, model: Pipeline, test: Dataset, queries: Grading): Promise<Importance[]> {
   clock.enter('importances')
   await listener.onStage?.({ name: 'importances' })
   const groups = [...rowsByQuery(queries.codes).values()].filter((rows) => rows.length > 1)

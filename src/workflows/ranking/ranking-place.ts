@@ -22,7 +22,8 @@ import { Ranker } from '../../estimators/ranking/ranker.ts'
 export function rankingPlace(table: Dataset, options: WorkflowOptions): RowPlace {
   const { within = qid, seed = 1 } = options
   const { rows: given, count, groups, names } = separateQueries(table, options.within)
-  const rows = withGrades(given)
+  const better = options.better ?? usualDirection(table, options)
+  const rows = better === 'lower' ? negated(withGrades(given)) : withGrades(given)
   if (count < 2 || count === rows.rows) {
     const got = count < 2 ? 'one query' : 'another query in each row'
     throw new DataError(faultText(`ranking: ${within} does not group the rows`, 'several queries with several rows', got, 'check --within'))
@@ -32,9 +33,24 @@ export function rankingPlace(table: Dataset, options: WorkflowOptions): RowPlace
     ...rowsHere(rows, options),
     table,
     divide: () => withSerialNumbers(divideMarked(withGroups(rows, groups), rule, Math.ceil(rule.share * rows.rows), seed)),
-    judge: (workflow, { scored }) => judgeRanking(workflow, scored, table, names),
-    complete: (regressor) => Ranker.of(regressor, within),
+    judge: (workflow, { scored }) => judgeRanking(workflow, scored, table, { names, better }),
+    complete: (regressor) => Ranker.of(regressor, within, better),
   }
+}
+
+const placeName = /(^|[^a-z])(pos|position|rank|ranking|place|placing)([^a-z]|$)/i
+
+/** @throws {ConfigError} if the name of the target suggests that 1 is the best */
+function usualDirection({ targetName = '' }: Dataset, { resume }: WorkflowOptions): 'higher' {
+  if (resume !== undefined || !placeName.test(targetName)) return 'higher'
+  const fix = 'add --better lower if 1 is the best, or else --better higher'
+  throw new ConfigError(faultText('ranking: the target may be a position', 'grades, of which a higher one is better', targetName, fix))
+}
+
+function negated(rows: Dataset): Dataset {
+  const target = rows.target!
+  const view = { kind: 'rescale', centre: 0, divisor: -1 } as const
+  return changeDataset(rows, { target: mapped<typeof target>({ dtype: 'float32', shape: target.shape }, view, target), source: undefined })
 }
 
 /** A reader takes a few distinct integers for classes. */

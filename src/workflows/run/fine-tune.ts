@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
-import { ConfigError, DataError } from '../../base/errors.ts'
+import { ConfigError } from '../../base/errors.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { originText } from '../../engine/records/origin-text.ts'
-import { nameOfData, noteAssumptions, pathOfTable, readUserFile } from '../read/load-data.ts'
+import { noteAssumptions, pathOfTable, readUserFile } from '../read/load-data.ts'
 import { findModelFile, hubHint, isPretrained } from '../../engine/records/find-model.ts'
 import { openPretrained } from '../read/pretrained-model.ts'
 import { present } from '../../base/present.ts'
-import { pairsFor } from './text-pairs.ts'
+import { pairsFor, readLines } from './text-pairs.ts'
 import { readFiles, readsCollection, refuseAugment } from './load-collection.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { changeGraph } from '../../nn/onnx/options.ts'
@@ -24,7 +24,7 @@ import { flagOf } from '../flags.ts'
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */
 export function isTrained(model = ''): boolean {
   // A folder that happens to have the name of a built-in model is written with ./ in front.
-  if (/^(|mlp(:.*|-bins)?|(media-)?cnn|transformer-seq2seq)$/.test(model)) return false
+  if (/^(|mlp(:.*|-bins)?|(media-)?cnn|transformer-(seq2seq|lm))$/.test(model)) return false
   return /\.onnx$/i.test(model) || isPretrained(model) || existsSync(join(model, 'model.onnx'))
 }
 
@@ -58,6 +58,8 @@ export async function loadFineTuning(settings: OwnSettings, output: Reporter): P
         `the model gets a new head, because its classes are ${listed(given.classes.slice(0, 4).map((name) => `'${name}'`))}${given.classes.length > 4 ? ', …' : ''}`,
       ),
     )
+  else if (made.hasNewHead && given.origin && given.model.parameters.some(({ name }) => name === 'head.weight'))
+    output.note('the model gets a new head, because its trained one does not fit this target')
   else if (made.hasNewHead && !given.origin && !given.preparation)
     output.note('the model gets a new last layer for this target (to keep one that fits, name the loss with --loss)')
   // A resumed run must get the same model, even if the hub has a newer one by then.
@@ -104,17 +106,11 @@ async function readRows(trained: TrainedModel, settings: OwnSettings, output: Re
   const { text, image } = trained.table
   const { readingFor } = await import('../read/rows-for-model.ts')
   const { predictsTokens } = await import('../../nn/shorten.ts')
-  const { isTextFile, linesOf } = await import('../../data/files/text-file.ts')
-  const { data: source = '', rows: most = Number.POSITIVE_INFINITY } = settings
+  const { isTextFile } = await import('../../data/files/text-file.ts')
+  const { data: source = '' } = settings
   const path = await pathOfTable(source, settings, output)
   const continuesTexts = text && predictsTokens(model) && settings.target === undefined
-  if (continuesTexts && isTextFile(path)) {
-    const lines: { text: string }[] = []
-    for await (const line of linesOf(path, 'run')) if (line.trim() !== '' && lines.push({ text: line }) >= most) break
-    if (lines.length === 0) throw new DataError(shownText(`run: ${path} has no texts — expected one in each line`))
-    const { fromRecords } = await import('../../data/convert/from-records.ts')
-    return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })
-  }
+  if (continuesTexts && isTextFile(path)) return await readLines(path, settings, (line) => line.trim() !== '')
   const { text: _, ...reading } = await readingFor(trained, path, { ...settings, loss: settings.train?.loss })
   const rows = await readUserFile(source, { ...reading, ...(continuesTexts && { target: 'none' }), image }, output)
   if (!image || rows.target) return rows

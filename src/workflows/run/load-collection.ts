@@ -18,11 +18,11 @@ const tableFlagOf = (settings: OwnSettings) =>
   )
 
 function sourceOptions(settings: OwnSettings) {
-  const { target, task, ignore, split, sheet, headerRow, encoding, missingValues } = settings
+  const { target, task, ignore, split, sheet, headerRow, encoding, missingValues, frame, masks } = settings
   const rule = parseSplit(split)
   return {
     ...present({ target, task, sheet, headerRow, encoding, ignore: ignore?.flat(), missingValues: missingValues?.flat() }),
-    ...present({ group: rule.column }),
+    ...present({ group: rule.column, frame, masks }),
   }
 }
 
@@ -66,8 +66,10 @@ export async function readFiles(settings: OwnSettings, output: Reporter, given?:
   return { data: await openCollection(path, { ...sourceOptions(settings), task, note }), model: ownDefaults.media.name, given }
 }
 
-/** @throws {ConfigError} because only collections are augmented */
-export function refuseAugment({ augment }: OwnSettings): void {
+/** @throws {ConfigError} for a flag that only collections take */
+export function refuseAugment({ augment, frame, masks }: OwnSettings): void {
+  const [ofLabels] = Object.keys(present({ frame, masks }))
+  if (ofLabels) throw new ConfigError(`${flagOf(ofLabels)}: does not apply — expected photos with boxes or masks (leave the flag out)`)
   if (augment !== undefined)
     throw new ConfigError('--no-augment: does not apply — these rows are never flipped or shifted (leave the flag out)')
 }

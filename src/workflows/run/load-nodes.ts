@@ -16,7 +16,7 @@ export async function readNodes(settings: OwnSettings, output: Reporter): Promis
   if (unused) throw new ConfigError(`${flagOf(unused)}: does not apply — with --edges, the model learns classes (leave the flag out)`)
   const reading = { ...settings, task, unlabelled: 'keep' } as const
   // The names must be read as texts, so the header comes first.
-  const column = nodeColumnOf((await readUserFile(data, { ...reading, isRepeated: true }, output)).featureNames ?? [])
+  const column = nodeColumnOf((await readUserFile(data, { ...reading, isRepeated: true }, output)).featureNames ?? [], settings.nodes)
   const table = await readUserFile(data, { ...reading, keys: column === undefined ? undefined : [column] }, output)
   await noteAssumptions(table, task, output)
   if (column !== undefined) output.note(shownText(`the column ${column} names the nodes`))

@@ -1,5 +1,6 @@
 /** Loads the rows and the model that the options of a run name. */
 import type { Dataset } from '../../data/dataset.ts'
+import { ConfigError } from '../../base/errors.ts'
 import { warningText } from '../../estimators/trust/warning.ts'
 import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import type { AnyWorkload, Workload } from '../../experiments/workloads/workload.ts'
@@ -12,7 +13,7 @@ import { isModuleFile } from '../../base/files/module-file.ts'
 import { isTextTask, type OwnSettings, recipeOptions } from './own-settings.ts'
 import { type Recipe, recipeFor, type RecipeOptions } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
-import { readForTranslator } from './text-pairs.ts'
+import { readForTranslator, readPlainText } from './text-pairs.ts'
 
 /** `model` replaces `--model` in the saved settings. */
 export type Loaded = Omit<Recipe, 'workload'> & { readonly workload: AnyWorkload; readonly model?: string }
@@ -27,7 +28,10 @@ export async function defaultModelOf(settings: OwnSettings): Promise<string> {
   const { system } = settings
   if (settings.edges !== undefined) return ownDefaults.nodes.model
   if ((await hasCollection(settings)) || (!learnsFromUnlabelled(system) && (await hasPhotos(settings)))) return ownDefaults.media.name
-  return isTextTask(settings) ? ownDefaults.translator.name : defaultModelFor(system, settings.train?.optimizer?.kind)
+  if (!isTextTask(settings)) return defaultModelFor(system, settings.train?.optimizer?.kind)
+  const { isTextFile } = await import('../../data/files/text-file.ts')
+  const isPlain = isTextFile(settings.data ?? '') && settings.target === undefined
+  return (isPlain ? ownDefaults.languageModel : ownDefaults.translator).name
 }
 
 /** Loads the dataset of `--workload`. */
@@ -47,6 +51,7 @@ export async function loadListed(
 export async function loadOwn(settings: OwnSettings, output: Reporter, check = noCheck): Promise<Loaded> {
   const options = recipeOptions(settings, output)
   if (settings.edges !== undefined) return await recipeFor(await (await import('./load-nodes.ts')).readNodes(settings, output), options)
+  if (settings.nodes !== undefined) throw new ConfigError('--nodes: it applies to a graph (add --edges, or leave it out)')
   if (isTrained(settings.model)) return await loadFineTuning(settings, output)
   if (settings.model === ownDefaults.media.name) return await recipeFor(await readFiles(settings, output), options)
   const own = isModuleFile(settings.model ?? '') && (await hasCollection(settings)) ? await modelOf(settings.model) : undefined
@@ -56,6 +61,7 @@ export async function loadOwn(settings: OwnSettings, output: Reporter, check = n
     if (await readsCollection(given, settings)) return await recipeFor(await readFiles(settings, output, given), options)
   }
   refuseAugment(settings)
+  if (settings.model === ownDefaults.languageModel.name) return await recipeFor(await readPlainText(settings, output), options)
   if (isTextTask(settings)) return await recipeFor(await readForTranslator(settings, output), options)
   return await loadTable(settings, output, check)
 }

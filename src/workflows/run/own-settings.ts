@@ -1,11 +1,12 @@
 import type { RecipeOptions } from './recipe.ts'
 import type { Reporter } from '../caller.ts'
 import type { TableSettings } from '../read/reading-settings.ts'
+import type { LabelOptions } from '../../data/media/sources/source.ts'
 import { ownWorkloadId } from './model-flag.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 
 /** The options of a run on the user's file. */
-export interface OwnSettings extends TableSettings, Omit<RecipeOptions, 'id' | 'note' | 'findsNoAnswers'> {
+export interface OwnSettings extends TableSettings, LabelOptions, Omit<RecipeOptions, 'id' | 'note' | 'findsNoAnswers'> {
   /** A table, a collection of files, or an address. */
   readonly data?: string
   /** A list of edges between the rows. */

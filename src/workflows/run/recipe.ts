@@ -11,6 +11,9 @@ import type { Warning } from '../../estimators/trust/warning.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import type { SplitRule } from '../../estimators/model-selection/split-rule.ts'
 import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
+import { listed } from '../../base/text/fault-text.ts'
+import { counted } from '../../base/text/format.ts'
+import { hasLabelLists, withSeveralLabels } from '../../data/label-lists.ts'
 import { holdingOf } from './holding.ts'
 
 /** The data of a run, and what learns it. */
@@ -38,6 +41,8 @@ export interface RecipeOptions extends Omit<FineTuning, 'system'> {
   readonly imageSize?: number
   /** For a new network of recordings: the samples per second that it hears (default: those of most files, at most 16,000). */
   readonly sampleRate?: number
+  /** With `edges`: the column with the names of the nodes (default: `id` or `node`, or else the first one). */
+  readonly nodes?: string
   /** Whether the training files are flipped and shifted (default: true). */
   readonly augment?: boolean
   /** The number of tokens after which texts are cut. */
@@ -129,6 +134,15 @@ const translation: Task = {
   },
 }
 
+const runningText: Task = {
+  accepts: ({ model }) => model === ownDefaults.languageModel.name,
+  async recipe(material, options) {
+    const { languageModelWorkload } = await import('../../experiments/workloads/new-language-model.ts')
+    const { rows } = await rowsOf(material, { ...options, split: options.split ?? ownDefaults.languageModel.split })
+    return languageModelWorkload(rows, options.id, options)
+  },
+}
+
 const table: Task = {
   accepts: () => true,
   async recipe(material, options) {
@@ -144,9 +158,21 @@ const table: Task = {
   },
 }
 
-const tasks = [media, nodes, fineTuning, translation, table]
+const tasks = [media, nodes, fineTuning, translation, runningText, table]
 
 /** The first task that accepts the material wins. */
 export function recipeFor(material: Material, options: RecipeOptions): Promise<Recipe> {
-  return tasks.find((each) => each.accepts(material))!.recipe(material, options)
+  const task = tasks.find((each) => each.accepts(material))!
+  return task.recipe(task === table || task === fineTuning ? withListsSplit(material, options) : material, options)
+}
+
+function withListsSplit(material: Material, { rowRules = usualRowRules, note, findsNoAnswers }: RecipeOptions): Material {
+  const { data, given } = material as Material & { readonly data: Dataset }
+  const mayAnswer = given?.table.text?.end !== undefined && !findsNoAnswers
+  if (!rowRules.splitsLabels || mayAnswer || !hasLabelLists(data)) return material
+  const rows = withSeveralLabels(data, given?.table.labels)
+  note(
+    `a row can have several of ${counted(rows.targetNames!.length, 'label')}: ${listed(rows.targetNames!)} (for one class in each row, add --task classes)`,
+  )
+  return { ...material, data: rows }
 }

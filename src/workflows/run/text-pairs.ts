@@ -1,11 +1,12 @@
-/** Reads prompts with their answers. */
-import { ConfigError } from '../../base/errors.ts'
+/** Reads prompts with their answers, and plain texts. */
+import type { Dataset } from '../../data/dataset.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
-import { faultText } from '../../base/text/fault-text.ts'
+import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
 import type { TextJSON } from '../../nn/onnx/metadata.ts'
-import { pathOfTable } from '../read/load-data.ts'
+import { nameOfData, pathOfTable } from '../read/load-data.ts'
 import { noteRowsRead } from '../read/local-copies.ts'
 import type { Material } from './recipe.ts'
 import { isTextTask, type OwnSettings } from './own-settings.ts'
@@ -22,6 +23,24 @@ export async function readForTranslator(settings: OwnSettings, output: Reporter)
       'run: a new translator reads no conversations — expected two columns of texts (name a language model with --model)',
     )
   return { data: rows, model, pairs: columns }
+}
+
+/** Reads the file of `--data` for a new language model. */
+export async function readPlainText(settings: OwnSettings, output: Reporter): Promise<Material> {
+  const { isTextFile } = await import('../../data/files/text-file.ts')
+  const path = await pathOfTable(settings.data ?? '', settings, output)
+  if (isTextFile(path)) return { data: await readLines(path, settings), model: ownDefaults.languageModel.name }
+  throw new ConfigError(faultText('run: a new language model needs a plain text', 'a .txt file', nameOfData(path), 'save the texts as one'))
+}
+
+/** A table with one row for each line of a .txt file. */
+export async function readLines(path: string, { rows: most = Infinity }: OwnSettings, isKept = (_: string) => true): Promise<Dataset> {
+  const { linesOf } = await import('../../data/files/text-file.ts')
+  const lines: { text: string }[] = []
+  for await (const line of linesOf(path, 'run')) if (isKept(line) && lines.push({ text: line }) >= most) break
+  if (lines.length === 0) throw new DataError(shownText(`run: ${path} has no texts — expected one in each line`))
+  const { fromRecords } = await import('../../data/convert/from-records.ts')
+  return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })
 }
 
 export const writesNoText = (model: string): ConfigError =>

@@ -30,8 +30,8 @@ import type { AnySystem } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 
 /** Options of `runWorkload` for your own dataset. */
-export interface RowsOptions extends FineTuning, Pick<RecipeOptions, 'split'> {
-  /** A model as for `train`, or `mlp:64,32`, `cnn`, `transformer-seq2seq` or `mlp-bins` (default). A trained model is fine-tuned. */
+export interface RowsOptions extends FineTuning, Pick<RecipeOptions, 'split' | 'nodes'> {
+  /** A model as for `train`, or `mlp:64,32`, `cnn`, `transformer-seq2seq`, `transformer-lm` or `mlp-bins` (default). A trained model is fine-tuned. */
   readonly model?: string | TrainSpec['model']
   /** The result of `data.readEdges`. The rows are then the nodes of this graph, and the model learns their classes. */
   readonly edges?: Dataset
@@ -46,6 +46,7 @@ export interface CollectionOptions extends FineTuning, Pick<RecipeOptions, 'spli
 /** The checks of the options that only the recipes know. */
 export const recipeChecks = {
   split: kinds.text,
+  nodes: kinds.text,
   imageSize: kinds.count,
   sampleRate: kinds.count,
   augment: kinds.flag,
@@ -66,8 +67,8 @@ export async function trainOnData(
   run: RunOptions,
 ): Promise<TrainRun> {
   using _warnings = warningScope()
-  const { model: _, edges: _edges, split, imageSize, sampleRate, augment, adapt, freeze, ...others } = options
-  requireOptions('runWorkload', present({ split, imageSize, sampleRate, augment, adapt, freeze, rows: options.rows }), recipeChecks)
+  const { model: _, edges: _edges, nodes, split, imageSize, sampleRate, augment, adapt, freeze, ...others } = options
+  requireOptions('runWorkload', present({ split, nodes, imageSize, sampleRate, augment, adapt, freeze, rows: options.rows }), recipeChecks)
   const material = isCollection(data) ? ofFiles(data, options) : ofRows(data, options)
   const { given, model } = material
   const name = given ? (given.origin?.name ?? given.model.name) : typeof model === 'string' ? model : (model as Model).name || 'model'
@@ -95,7 +96,12 @@ function ofRows(all: Dataset, options: RowsOptions & Omit<CollectionOptions, 'mo
   const { edges, adapt, freeze, imageSize, sampleRate, augment, rows = all.rows } = options
   const model = options.model ?? (edges ? ownDefaults.nodes.model : defaultModelFor(askedSystem(options), options.train?.optimizer?.kind))
   const given = model instanceof TrainedModel ? model : undefined
-  if (typeof model === 'string' && !isModelName(model) && model !== ownDefaults.translator.name) {
+  if (
+    typeof model === 'string' &&
+    !isModelName(model) &&
+    model !== ownDefaults.translator.name &&
+    model !== ownDefaults.languageModel.name
+  ) {
     const expected = `a model, ${plainModel}, ${ownDefaults.network.name} or ${imageModel}`
     throw new ConfigError(`runWorkload: unknown model '${model}' — expected ${expected} (load a trained model first, and pass that)`)
   }

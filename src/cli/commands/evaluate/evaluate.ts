@@ -4,7 +4,7 @@ import { requireSitePackages } from '../../../base/memory/optional-packages.ts'
 import { pathArgument, pathOption } from '../../files/declared-paths.ts'
 import { refuseAtSites } from '../../options/group-flags.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { argument, numberIn, parseCount, parseSize } from '../../terminal/parse.ts'
+import { argument, numberIn, parseCount, parseSize, parseOneOf } from '../../terminal/parse.ts'
 import { addReadingFlags } from '../predict/reading-flags.ts'
 import { addOptions } from '../../options/run-options.ts'
 import { workerFlags } from '../predict/worker-flags.ts'
@@ -35,6 +35,11 @@ export const addEvaluate: AddCommand = (program, context) => {
     .option('--weight <column>', 'column with the weight of each row in the scores, or none (default: that of the fit)')
     .addOption(pathOption('report', '--out <path>', 'folder for the report, or its .html file (default: runs/TIME-evaluate-DATA)'))
     .option('--save-rows', 'let the report show single rows, such as pictures of the worst mistakes')
+    .option(
+      '--frame <upright|stored>',
+      'where the boxes of a rotated photo belong, as for tutti run',
+      argument(parseOneOf(['upright', 'stored'])),
+    )
   addReadingFlags(addDeviceFlags(command)).option('--json', 'print one JSON document')
   addOptions(command, workerFlags)
     .optionsGroup('Models that write text:')

@@ -21,6 +21,7 @@ export interface FitFlags extends FolderFlags, GroupFlags, DeviceChoice, Readonl
   readonly ensemble?: boolean
   readonly task?: string
   readonly within?: string
+  readonly better?: 'higher' | 'lower'
   readonly sides?: 1 | 2
   readonly weight?: string
   readonly embed?: string

@@ -12,7 +12,7 @@ import { addGroupFlags, refuseAtSites, refuseEpsilon } from '../../options/group
 import { addOptions, readingOptions } from '../../options/run-options.ts'
 import { detachFlag } from '../../options/detach-flag.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
-import { argument, integerIn, numberIn, parseCount, parseSetting, repeatable } from '../../terminal/parse.ts'
+import { argument, integerIn, numberIn, parseCount, parseSetting, repeatable, parseOneOf } from '../../terminal/parse.ts'
 import { addSeriesFlags, seriesFlags } from '../forecast/flags.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 import { resumeOrStartFlag, withResumeFlag } from '../../options/resume-or-start.ts'
@@ -80,6 +80,11 @@ export const addFit: AddCommand = (program, context) => {
       0.2,
     )
     .option('--within <column>', 'for --task ranking: column with the query of each row (default: qid of a LIBSVM file)')
+    .option(
+      '--better <higher|lower>',
+      'for --task ranking: lower for a target such as a position (default: higher)',
+      argument(parseOneOf(['higher', 'lower'])),
+    )
     .option(
       '--sides <n>',
       'for --task links: 2 if the columns have different kinds of nodes, such as users and films (default: detected)',

@@ -85,7 +85,16 @@ export async function optionsOf(flags: FitFlags, settings: RunSettings): Promise
   const { split, test, weight, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
   const { device, precision, threshold } = flags
   const set = Object.fromEntries(flags.set ?? [])
-  const given = present({ seed: settings.seed, task: workflowTask(flags), within: flags.within, device, precision, positive, threshold })
+  const given = present({
+    seed: settings.seed,
+    task: workflowTask(flags),
+    within: flags.within,
+    better: flags.better,
+    device,
+    precision,
+    positive,
+    threshold,
+  })
   const common = { ...spreadOf(settings), ...given, split, test, weight, refit, embed, embedColumns, set }
   const estimators = flags.estimator?.split(',').map((each) => each.trim())
   for (const id of estimators ?? []) estimatorClasses(id)

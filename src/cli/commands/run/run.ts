@@ -76,7 +76,8 @@ and also gets each numeric column as up to ${network.bins} bins. The learning ra
 A pretrained model gets a new head for the target. It is trained with adamW for ${fineTuning.epochs} epochs, with a warm-up and then a falling learning rate:
 ${rates.small} (${rates.large} above ${fineTuning.largeModel / 1e6} million parameters), ${rates.resnet} for a ResNet, ${rates.imageTransformer} for a transformer of images,
 ${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
-A language model learns the answers in the column messages, or in prompt and completion. Without --model, --task text trains a new translator.
+A language model learns the answers in the column messages, or in prompt and completion. Without --model, --task text trains a new translator,
+or a new language model on a .txt file.
 
 Recordings, images and clips get the network ${ownDefaults.media.name}, which learns classes, values, transcripts, masks or boxes.
 --data is then a folder, a table with a column of paths, COCO JSON or the YAML file of YOLO. --text keeps paths as text.

@@ -9,7 +9,15 @@ import { markedEncoding } from '../../files/text-bytes.ts'
 import { listed } from '../../../base/text/fault-text.ts'
 import { faultAt, openFault } from '../../files/file-fault.ts'
 
-export interface SourceOptions extends Pick<CellOptions, 'sheet' | 'headerRow' | 'encoding' | 'delimiter' | 'header'> {
+/** How to read boxes and masks, where the files leave a choice. */
+export interface LabelOptions {
+  /** Whether the boxes of a rotated photo belong to it as a viewer shows it, or to its stored pixels (default: detected). */
+  readonly frame?: 'upright' | 'stored' | undefined
+  /** Whether the values of a mask are classes, or number its objects (default: detected). */
+  readonly masks?: 'classes' | 'objects' | undefined
+}
+
+export interface SourceOptions extends LabelOptions, Pick<CellOptions, 'sheet' | 'headerRow' | 'encoding' | 'delimiter' | 'header'> {
   /** The column of the labels (default: the last one that has no inputs). */
   readonly target?: string | number | undefined
   readonly task?: TargetName | undefined

@@ -56,7 +56,7 @@ function boxOf(object: string, path: string): Box {
   const own = inner.reduce((xml, [part]) => xml.replace(part, ''), object)
   const [name, corners] = [withoutEntities(contentOf(own, 'name')), contentOf(own, 'bndbox')]
   const bounds = boundsOf(['xmin', 'ymin', 'xmax', 'ymax'].map((corner) => numberOf(corners, corner)))
-  if (bounds && name) return { class: name, ...bounds }
+  if (bounds && name) return { class: name, ...bounds, ...(contentOf(own, 'difficult') === '1' && { isDifficult: true }) }
   const got = excerpt(own.replaceAll(/\s+/g, ''))
   throw faultAt({ area: 'voc', path }, 'an object cannot be read', 'a name, and xmin, ymin, xmax and ymax in bndbox', got, 'correct it')
 }

@@ -51,13 +51,22 @@ export const boxes: TargetKind = {
 }
 
 /** The boxes of an example, in the pixels of the upright photo. */
-export function trueBoxes({ boxes: given = [], frame }: Example, extent: Extent): readonly Box[] {
+export function trueBoxes({ boxes: given = [], frame, isStored }: Example, extent: Extent): readonly Box[] {
+  if (isStored) return turnedUpright(given, frame, extent)
   if (!frame) return given
   if (!liesOnSide(frame, extent)) return given.map((box) => scaled(box, extent.width / frame.width, extent.height / frame.height))
   if (frame.isUpright) return given.map((box) => scaled(box, extent.width / frame.height, extent.height / frame.width))
+  return turnedUpright(given, frame, extent)
+}
+
+/** Applies the EXIF orientation to boxes of the stored pixels. */
+function turnedUpright(given: readonly Box[], frame: Example['frame'], extent: Extent): Box[] {
+  const isSwapped = extent.orientation >= 5
+  const stored = isSwapped ? { width: extent.height, height: extent.width } : extent
   const reversed = reversedAxes(extent)
   return given.map((box) => {
-    const { x: y, y: x, width: height, height: width } = scaled(box, extent.height / frame.width, extent.width / frame.height)
+    const own = frame ? scaled(box, stored.width / frame.width, stored.height / frame.height) : box
+    const { x, y, width, height } = isSwapped ? { x: own.y, y: own.x, width: own.height, height: own.width } : own
     return { ...box, x: reversed.x ? extent.width - x - width : x, y: reversed.y ? extent.height - y - height : y, width, height }
   })
 }

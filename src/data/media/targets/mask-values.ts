@@ -72,14 +72,18 @@ function innerPixels(values: Int32Array, width: number, start: number, end: numb
   return inner
 }
 
-export const countMaskValues: ItemTask<undefined, readonly Example[], { counts: Counts; isLossy: boolean }> = {
+/** `tops` has the highest value of each mask, or NaN unless it has all numbers from 0 to there. */
+export const countMaskValues: ItemTask<undefined, readonly Example[], { counts: Counts; isLossy: boolean; tops: number[] }> = {
   module: import.meta.url,
   name: 'countMaskValues',
   start: () => async (examples) => {
-    const found = { counts: new Map() as Counts, isLossy: false }
+    const found = { counts: new Map() as Counts, isLossy: false, tops: [] as number[] }
     for (const [example, reading] of workAhead(examples, filesAtOnce, ({ mask }) => readMask(mask!))) {
       const { values, width, isLossy } = await withRow(example, () => reading)
-      countRuns(values, width, found.counts)
+      const own: Counts = new Map()
+      countRuns(values, width, own)
+      for (const [value, { pixels, inner }] of own) addTo(found.counts, value, pixels, inner)
+      found.tops.push(own.keys().every((value) => value >= 0 && value < own.size) ? own.size - 1 : Number.NaN)
       found.isLossy ||= isLossy
     }
     return found
@@ -91,14 +95,27 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
   const groups = inGroups(allExamples(collection), 32)
   const countSplit = splitCounter(countMaskValues.name, groups.length)
   const counts: Counts = new Map()
+  const tops: number[] = []
   let isLossy = false
   for await (const found of workers.run(countMaskValues, undefined, groups, { signal })) {
     for (const [value, { pixels, inner }] of found.counts) addTo(counts, value, pixels, inner)
     isLossy ||= found.isLossy
+    tops.push(...found.tops)
     countSplit()
   }
+  if (collection.masks === 'objects' || (!collection.masks && !collection.unlabelled && !isLossy && countObjects(tops))) {
+    note('the masks number their objects, so the model learns the two classes background and object (otherwise add --masks classes)')
+    const [ignored] = askedValues(collection, [...counts.keys()]) ?? []
+    return {
+      kind: 'mask',
+      classes: ['background', 'object'],
+      values: [0, 1],
+      numbersObjects: true,
+      ...(ignored !== undefined && { ignored }),
+    }
+  }
   const all = (isLossy || looksSmoothed(counts) ? valuesOfAreas(counts, isLossy) : [...counts.keys()]).sort((a, b) => a - b)
-  const ignored = ignoredValue(all)
+  const [ignored] = askedValues(collection, all) ?? [ignoredValue(all)]
   const values = all.filter((value) => value !== ignored)
   if (values.length < 2 || values.length > mostClasses) {
     const expected = `areas of 2 to ${mostClasses} grey levels or colours`
@@ -113,6 +130,21 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
   if (ignored !== undefined) note(`pixels with ${mark} count as unlabelled`)
   if (isBlurred) note('the masks have blurred edges, so each other value counts as the nearest class')
   return { kind: 'mask', classes, values, ...(ignored !== undefined && { ignored }), ...(isBlurred && { isBlurred }) }
+}
+
+/** With more than a few classes, some photos would lack a class but have a later one. Numbers of objects have no such gaps. */
+function countObjects(tops: readonly number[]): boolean {
+  const withoutGaps = tops.filter((top) => top >= 0)
+  return withoutGaps.length >= 0.95 * tops.length && new Set(withoutGaps).size >= 4 && withoutGaps.some((top) => top >= 5)
+}
+
+/** The unlabelled value that the user has named, if any. @throws {DataError} if there are several, or the masks lack it */
+function askedValues({ unlabelled, name }: Collection, all: readonly number[]): number[] | undefined {
+  const names = unlabelled?.filter((text) => text !== '')
+  const values = names && all.filter((value) => names.includes(valueName(value)))
+  if (!names || (names.length <= 1 && values!.length === names.length)) return values
+  const expected = `one of ${listed(all.map(valueName))}`
+  throw new DataError(faultText(`masks: ${name} cannot ignore these pixels`, expected, listed(names), 'check --missing-values'))
 }
 
 /** A few classes may be thin lines, but smoothing gives many more values at the edges than in the areas. */

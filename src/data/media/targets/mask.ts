@@ -56,8 +56,14 @@ function nearestPlaces(length: number, stored: number, step: number, isReversed:
   return isReversed ? places.reverse() : places
 }
 
-function classOfValue(value: number, { values = [], classes, ignored, isBlurred }: Labels, isLossy: boolean, path: string): number {
+function classOfValue(
+  value: number,
+  { values = [], classes, ignored, isBlurred, numbersObjects }: Labels,
+  isLossy: boolean,
+  path: string,
+): number {
   if (value === ignored) return unlabelled
+  if (numbersObjects) return Math.sign(value)
   if (values.includes(value)) return values.indexOf(value)
   if (!isBlurred && !isLossy) {
     const fix = 'save it like the masks of training'

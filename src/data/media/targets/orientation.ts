@@ -6,5 +6,5 @@ export function liesOnSide(labelled: Pick<Extent, 'width' | 'height'>, { width, 
   return orientation >= 5 && (labelled.width - labelled.height) * (width - height) < 0
 }
 
-/** For the EXIF orientations 5 to 8: the axes of the upright photo that are reversed after x and y are swapped. */
-export const reversedAxes = ({ orientation }: Extent) => ({ x: orientation === 6 || orientation === 7, y: orientation >= 7 })
+/** The axes of the upright photo that are reversed. The EXIF orientations 5 to 8 first swap x and y. */
+export const reversedAxes = ({ orientation }: Extent) => ({ x: [2, 3, 6, 7].includes(orientation), y: [3, 4, 7, 8].includes(orientation) })

@@ -14,6 +14,8 @@ export interface Labels {
   readonly ignored?: number
   /** For masks: whether a pixel with another value belongs to the nearest class (default: false). */
   readonly isBlurred?: boolean
+  /** For masks: whether each value above 0 is an object of the one class (default: false). */
+  readonly numbersObjects?: boolean
   /** For transcripts: the most letters of one row. */
   readonly length?: number
   /** For transcripts with few words: those of the training rows. The model writes no others. */

@@ -1,6 +1,7 @@
 import { crc32, deflateSync } from 'node:zlib'
 import sharp from 'sharp'
 import { describe, expect, it } from 'vitest'
+import { matchBoxes } from '../../metrics/box-precision.ts'
 import { callingThread } from '../../splits/calling-thread.ts'
 import { boxes, trueBoxes } from './boxes.ts'
 import { mask, pixelsOfMask, trueClasses } from './mask.ts'
@@ -44,6 +45,27 @@ describe('masks', () => {
   ])('may have %s', async (_, image, classes) => {
     const { labels, pixels } = await read(image)
     expect([labels.classes.join(), pixels]).toEqual([classes, layout])
+  })
+
+  it('have the unlabelled value that the user names', async () => {
+    const example = await exampleOf(drawn([0], [1], [11]).png())
+    const survey = (unlabelled: string[]) =>
+      mask.survey({ name: 'x', input: 'image', target: 'mask', examples: [example], unlabelled }, { workers: callingThread, note() {} })
+    expect(await trueClasses(example, await survey(['11']), extent)).toEqual(layout.map((kind) => (kind === 2 ? -1 : kind)))
+    await expect(survey(['12'])).rejects.toThrow('one of 0, 1, 11')
+  })
+
+  it.each([
+    [undefined, 'background,object'],
+    ['classes', '0,1,2,3,4,5,6'],
+  ] as const)('may number their objects, with the option %s', async (masks, classes) => {
+    const stripes = (count: number) => Uint8Array.from(layout, (_, at) => Math.floor(((at % 96) * count) / 96))
+    const examples = await Promise.all(
+      [3, 4, 5, 7].map((count) => exampleOf(sharp(stripes(count), { raw: { ...extent, channels: 1 } }).png())),
+    )
+    const collection = { name: 'x', input: 'image', target: 'mask', examples, ...(masks && { masks }) } as const
+    const labels = await mask.survey(collection, { workers: callingThread, note() {} })
+    expect([labels.classes.join(), (await trueClasses(examples[3], labels, extent))[95]]).toEqual([classes, masks ? 6 : 1])
   })
 
   it('may be JPEG files, or have unlabelled pixels', async () => {
@@ -136,4 +158,20 @@ it('keeps the part of a transcript that can be heard, and joins repeated letters
   expect(spokenText(' “It’s  a well-known Café!” ')).toBe("it's a well known café")
   const scores = Float32Array.from([1, 1, 0, 1, 2, 2].flatMap((best) => [0, 1, 2].map((at) => Number(at === best))))
   expect(transcript.decode!([scores, scores], { kind: 'text', classes: ['a', 'b'], output: [6, 3] }, extent)).toEqual({ text: 'aab aab' })
+})
+
+it.each([2, 3, 4, 5, 6, 7, 8])(
+  'turns a box of the stored pixels as a viewer turns the photo, for the orientation %i',
+  async (orientation) => {
+    const stored = await drawn([0], [255], [0]).withMetadata({ orientation }).png().toBuffer()
+    const { data, info } = await sharp(stored, { autoOrient: true }).extractChannel(0).raw().toBuffer({ resolveWithObject: true })
+    const [turned] = trueBoxes({ path: 'x', boxes: [box], isStored: true }, { ...info, orientation })
+    const last = (turned.y + turned.height - 1) * info.width + turned.x + turned.width - 1
+    expect([turned.y * info.width + turned.x, last]).toEqual([data.indexOf(255), data.lastIndexOf(255)])
+  },
+)
+
+it('neither misses a difficult object nor counts a prediction of it', () => {
+  const { truths, matches } = matchBoxes([{ ...box, isDifficult: true }], [{ ...box, score: 1 }])
+  expect([truths, matches[0].right, matches[0].ignored & 1]).toEqual([[], 0, 1])
 })

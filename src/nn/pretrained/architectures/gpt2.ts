@@ -1,6 +1,17 @@
 import { causalBias } from '../../layers/attention.ts'
-import { add, dense, dropout, embedding, layerNorm, parameter, rows, slice, transformerBlock } from '../../layers/index.ts'
-import { model } from '../../model.ts'
+import {
+  add,
+  dense,
+  dropout,
+  embedding,
+  layerNorm,
+  parameter,
+  rows,
+  slice,
+  transformerBlock,
+  type TransformerBlockOptions,
+} from '../../layers/index.ts'
+import { type Model, model } from '../../model.ts'
 import type { ParameterSpec } from '../../parameter.ts'
 import { maxTokensOf, readTokenizer } from '../read-tokenizer.ts'
 import { readSettings, type Settings } from '../settings.ts'
@@ -49,21 +60,40 @@ export const gpt2: Architecture = async (source) => {
     epsilon,
   }
 
-  const built = model(name, { tokens: { shape: [steps], dtype: 'int32' } }, ({ tokens }) => {
-    const words = parameter(tokens, 'embeddings.words.weight', [vocabulary, width])
-    let x = embedding(tokens, vocabulary, width, { name: 'embeddings.words', weight: words })
-    x = add(x, slice(parameter(tokens, 'embeddings.positions.weight', [positions, width]), 0, 0, steps, { name: 'embeddings.positions' }))
-    const rate = config.number('embd_pdrop', 0.1)
-    if (rate > 0) x = dropout(x, rate, { name: 'embeddings.dropout' })
-    const scoreBias = causalBias(tokens, 'causal')
-    for (let layer = 0; layer < config.count('n_layer'); layer++) x = transformerBlock(x, { ...block, scoreBias, name: `block${layer}` })
-    const tied = config.flag('tie_word_embeddings', true) ? { weight: words } : {}
-    return dense(rows(layerNorm(x, { name: 'norm', epsilon })), vocabulary, { name: 'next', bias: false, ...tied })
-  })
+  const layers = config.count('n_layer')
+  const others = { dropout: config.number('embd_pdrop', 0.1), isTied: config.flag('tie_word_embeddings', true) }
+  const built = gpt2Network(name, { vocabulary, width, positions, steps, layers, block, ...others })
 
   const prefix = weights.prefix('transformer.')
   const names: LayerNames = [...bodyNames.map(([ours, theirs]) => [ours, prefix + theirs] as const), ['next', 'lm_head']]
   return { model: built, table: { text }, names, valuesOf: readerOf(weights, names) }
+}
+
+interface Gpt2Size {
+  readonly vocabulary: number
+  readonly width: number
+  readonly positions: number
+  readonly steps: number
+  readonly layers: number
+  readonly block: Omit<TransformerBlockOptions, 'name'>
+  /** The rate for the embeddings. */
+  readonly dropout: number
+  readonly isTied: boolean
+}
+
+export function gpt2Network(name: string, { vocabulary, width, positions, steps, layers, block, dropout: rate, isTied }: Gpt2Size): Model {
+  const start = block.init && { init: block.init }
+  return model(name, { tokens: { shape: [steps], dtype: 'int32' } }, ({ tokens }) => {
+    const words = parameter(tokens, 'embeddings.words.weight', [vocabulary, width], start)
+    const places = parameter(tokens, 'embeddings.positions.weight', [positions, width], start)
+    let x = embedding(tokens, vocabulary, width, { name: 'embeddings.words', weight: words })
+    x = add(x, slice(places, 0, 0, steps, { name: 'embeddings.positions' }))
+    if (rate > 0) x = dropout(x, rate, { name: 'embeddings.dropout' })
+    const scoreBias = causalBias(tokens, 'causal')
+    for (let layer = 0; layer < layers; layer++) x = transformerBlock(x, { ...block, scoreBias, name: `block${layer}` })
+    const normed = layerNorm(x, { name: 'norm', epsilon: block.epsilon ?? 1e-5 })
+    return dense(rows(normed), vocabulary, { name: 'next', bias: false, ...(isTied && { weight: words }) })
+  })
 }
 
 /** @throws {DataError} for a variant that would otherwise load, and then compute something else than it was trained for */

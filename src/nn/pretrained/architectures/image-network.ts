@@ -29,10 +29,9 @@ export function imageNetwork({ name, config, weights }: Source, network: ImageNe
     return outputs === undefined ? features : dense(features, outputs, { name: 'head' })
   })
   const names: LayerNames = [...network.names, ['head', network.head]]
-  const classes = outputs === undefined ? undefined : config.classes(outputs)
   return {
     model: built,
-    table: { image: resize, ...(classes && { classes }) },
+    table: { image: resize, ...config.outputNames(outputs) },
     names,
     valuesOf: (spec) => weights.read(nameInFile(spec.name, names), spec.shape),
   }

@@ -69,10 +69,9 @@ export async function textEncoder(source: Source, encoder: Encoder): Promise<Bui
     return dense(dropped(features, 'pooler.dropout'), outputs!, { name: 'head' })
   })
 
-  const classes = outputs === undefined ? undefined : config.classes(outputs)
   return {
     model: built,
-    table: { text: { ...text, ...(prompt && { prompt }) }, ...(classes && { classes }) },
+    table: { text: { ...text, ...(prompt && { prompt }) }, ...config.outputNames(outputs) },
     names,
     valuesOf: (spec) => weights.read(nameInFile(spec.name, names), spec.shape),
   }

@@ -92,11 +92,11 @@ function hasNewHead({ classes }: TrainedModel, { base, head }: PythonModel): boo
 function configOf(trained: TrainedModel, python: PythonModel): object {
   const [{ classes, table }, { base, className, head }] = [trained, python]
   const { torch_dtype: _, num_labels: __, _num_labels: ___, ...config } = base.config.json
-  const labels = classes ?? Array.from(head?.bias.values ?? [], (_value, at) => `value${at}`)
+  const labels = classes ?? table.labels ?? Array.from(head?.bias.values ?? [], (_value, at) => `value${at}`)
   const ofHead = {
     id2label: { ...labels },
     label2id: Object.fromEntries(labels.map((label, at) => [label, at])),
-    problem_type: classes ? 'single_label_classification' : 'regression',
+    problem_type: classes ? 'single_label_classification' : table.labels ? 'multi_label_classification' : 'regression',
   }
   // The table of positions has been resized to the images.
   const size = table.image && 'patch_size' in config && { image_size: table.image.size[0] }
