@@ -182,6 +182,22 @@ describe('photos', { ...slow, timeout: 120_000 }, () => {
     expect(found!.filter((value, place) => value === truth![place]).length / truth!.length).toBeGreaterThan(0.96)
   })
 
+  it('get the rare classes of their masks, too', release, async () => {
+    const rows = ['image,mask']
+    for (let row = 0; row < 40; row++) {
+      const isPole = (place: number): boolean => (place % 64) >> 1 === (7 * row) % 32 && place >= 64 * 48
+      const mask = Uint8Array.from({ length: 64 * 64 }, (_, place) => (isPole(place) ? 2 : Number(place >= 64 * 32)))
+      const photo = mask.map((kind, place) => [40, 120, 150][kind]! + ((place * place + row) % 41))
+      for (const [name, pixels] of Object.entries({ photo, mask }))
+        await sharp(pixels, { raw: { width: 64, height: 64, channels: 1 } }).toFile(at(`${name}-${row}.png`))
+      rows.push(`photo-${row}.png,mask-${row}.png`)
+    }
+    write(at('poles.csv'), rows.join('\n'))
+    await result('run --data @poles.csv --steps 200 --out @of-poles')
+    const { classes } = await result('evaluate @of-poles @poles.csv --out @pole-scores')
+    expect(classes[2].score).toBeGreaterThan(0.3)
+  })
+
   it('stay on the disk if they are large, with only a few in memory', release, async () => {
     const withUnlabelled = Uint8Array.from({ length: 96 * 64 }, (_, place) => [0, 1, 255][place >> 11]!)
     await sharp(withUnlabelled, { raw: { width: 96, height: 64, channels: 1 } }).toFile(at('part.png'))

@@ -65,7 +65,10 @@ function stepOf({ mirror }: WorkerDevice, memory: RankMemory, source: PlacedRows
   if (!isOneStep || optimizer.kind === 'lbfgs') return undefined
   const { features, rows } = memory.staging.train[0]!
   const [input = ''] = Object.keys(model.inputs)
-  const stored = features instanceof Float32Array ? DeviceRows.open(mirror, input, source, rows.length, augmentation) : undefined
+  const stored =
+    features instanceof Float32Array && augmentation?.suitsDevice !== false
+      ? DeviceRows.open(mirror, input, source, rows.length, augmentation)
+      : undefined
   return new DeviceStep(mirror, memory, { optimizer, gradClipNorm, gradClipValue }, stored)
 }
 

@@ -12,6 +12,8 @@ export interface AugmentationSpec {
   readonly flip?: boolean
   /** Shifts each image by up to this many pixels along both axes, and fills the gap with a stored 0 (default: 0). */
   readonly shift?: number
+  /** Multiplies the levels of each image by a factor between 1 / `light` and `light`, and tints it a little (default: 1). */
+  readonly light?: number
   /** Moves the target with its image: a `mask` with one class per pixel, or the grid of `boxes` of a collection (default: none). */
   readonly target?: 'mask' | 'boxes'
 }
@@ -34,6 +36,8 @@ export function targetStride(
 
 /** The random stream for augmentation. */
 const augmentationStream = 90
+/** Each colour also changes by itself, by up to this power of `light`. */
+const tintShare = 0.25
 
 /** Augments the images of a batch. The changes depend only on the seed, the epoch and the row, not on the rank. */
 export class Augmentation {
@@ -68,6 +72,25 @@ export class Augmentation {
     })
     if (withFeatures) kernels.flipShift(batch.features as Float32Array, this.#shape, this.moves, blank, this.#scratch)
     if (target) this.#moveTargets(batch.target, target, stride)
+    if (!this.suitsDevice) this.#changeLight(batch, epoch, blank)
+  }
+
+  /** A device can only move images. */
+  get suitsDevice(): boolean {
+    return this.#spec.light === undefined
+  }
+
+  #changeLight({ features, rows }: BatchBuffers, epoch: number, black: number): void {
+    const [channels, height, width] = this.#shape
+    for (const [i, row] of rows.entries()) {
+      const bytes = word(this.#seed, augmentationStream, row, 4 * epoch + 3)
+      const drawn = (byte: number): number => ((bytes >>> (8 * byte)) & 255) / 127.5 - 1
+      for (let channel = 0; channel < channels; channel++) {
+        const factor = this.#spec.light! ** (drawn(0) + (channels === 3 ? tintShare * drawn(1 + channel) : 0))
+        const start = (i * channels + channel) * height * width
+        for (let at = start; at < start + height * width; at++) features[at] = black + factor * (features[at]! - black)
+      }
+    }
   }
 
   #moveTargets(values: BatchBuffers['target'], target: keyof typeof targetForms, stride: number): void {

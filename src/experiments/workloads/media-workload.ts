@@ -75,17 +75,20 @@ function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: Medi
   if (adapt !== undefined) throw new ConfigError('run: adapters do not apply — expected a pretrained classifier (freeze the body instead)')
   const network = withFrozen(withHead(chosen, data, options), freeze)
   const { batchRows, epochs, flops, learningRates, weightDecay, warmupSteps } = defaults
-  const isWeighted = chosen.target.kind === 'mask' && rowRulesOf(options.resume).weighsPixels
-  const affordable = Math.floor((isWeighted ? defaults.flopsForMasks : flops) / (3 * network.model.flopsPerSample * data.rows))
+  const mayWeigh = chosen.target.kind === 'mask' && rowRulesOf(options.resume).weighsPixels
+  const shares = mayWeigh ? pixelShares(data, chosen.target.classes.length) : []
+  const hasRare = shares.some((share) => share < defaults.rarePixels.share)
+  const affordable = Math.floor((hasRare ? defaults.rarePixels.flops : flops) / (3 * network.model.flopsPerSample * data.rows))
   const globalBatchSize = Math.min(data.rows, batchRows)
   const enough = Math.ceil((defaults.steps * globalBatchSize) / data.rows)
-  const augmentation = augment && !hasRounds(system) && augmentationOf(chosen)
+  const moves = augment && !hasRounds(system) && augmentationOf(chosen)
+  const augmentation = moves && { ...moves, ...(hasRare && { light: defaults.rarePixels.light }) }
   const learningRate = !given || freeze.includes('body') ? learningRates.new : learningRates.given
   return ownWorkload(id, data, system, {
     model: () => network,
     recipe: {
       ...objectives[chosen.target.kind],
-      ...(isWeighted && { loss: maskLoss(pixelShares(data, chosen.target.classes.length)) }),
+      ...(hasRare && { loss: maskLoss(shares) }),
       optimizer: optim.adamW({ learningRate, weightDecay }),
       schedule: schedule.warmup(warmupSteps, schedule.cosine()),
       globalBatchSize,

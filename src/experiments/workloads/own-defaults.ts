@@ -108,8 +108,8 @@ export const ownDefaults = {
     /** A run ends after this many steps or floating-point operations, as long as the number of epochs stays within `epochs`. */
     steps: 4000,
     flops: 3e12,
-    /** Rare classes are found late. */
-    flopsForMasks: 4.8e12,
+    /** Classes below this `share` of the pixels are found late. Their few examples also become brighter and darker, by up to the factor `light`. */
+    rarePixels: { share: 0.1, flops: 5.6e12, light: 1.6 },
     epochs: { least: 8, most: 100 },
   },
 } as const

@@ -56,7 +56,12 @@ export function checkTrainSpec(spec: TrainSpec): void {
     )
   if (spec.earlyStopping !== undefined) requireOptions('earlyStopping', spec.earlyStopping, { patience: required(kinds.count) })
   if (spec.augmentation !== undefined)
-    requireOptions('augmentation', spec.augmentation, { flip: kinds.flag, shift: kinds.wholeNumber, target: oneOf('mask', 'boxes') })
+    requireOptions('augmentation', spec.augmentation, {
+      flip: kinds.flag,
+      shift: kinds.wholeNumber,
+      light: kinds.positive,
+      target: oneOf('mask', 'boxes'),
+    })
   if (spec.partition !== undefined) checkPartition('train', spec.partition)
   if (typeof spec.model !== 'function') requireTrainable(spec.model instanceof TrainedModel ? spec.model.model : spec.model)
 }
