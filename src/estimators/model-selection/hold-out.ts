@@ -9,7 +9,7 @@ import { countRows, groupRows, groupSizes, lastRows, scoredGroups } from '../../
 import { type CountedFilter, selectRows } from '../../data/rows/select-rows.ts'
 import { split } from '../../data/rows/split.ts'
 import { hasUnlabelled, labelledRows } from '../../data/rows/unlabelled.ts'
-import { columnOf } from '../../data/rows/views.ts'
+import { columnOf, mapped } from '../../data/rows/views.ts'
 import { withoutColumn } from '../../data/rows/without-column.ts'
 import { isSparse } from '../../data/sparse.ts'
 import { chooseSplit } from '../trust/choose-split.ts'
@@ -63,6 +63,7 @@ export interface PartWeights extends OfParts<Float64Array> {
 
 /** With fewer rows, all are needed for training. */
 const fewestRows = 5
+const mostUnbundledRows = 100_000
 
 /**
  * Holds out rows for scoring. By default, it looks for groups, copies and times, and keeps related rows on one side.
@@ -145,7 +146,10 @@ function asHeldOut({ name }: Dataset, sides: Parts): Parts {
 }
 
 function wholeGroups(all: Dataset, rule: SplitRule, count: number, seed: number): CountedFilter {
-  const chosen = groupRows(all, groupsIn(all), count, seed)
+  const groups = groupsIn(all)
+  // Each split would send the size of each of its groups. So the many groups that the checks find in a long table are drawn in bundles.
+  const isBundled = rule.reason !== undefined && all.rows > mostUnbundledRows
+  const chosen = groupRows(all, isBundled ? mapped(groups, { kind: 'hash', columns: [0] }, groups) : groups, count, seed)
   if (chosen) return chosen
   const what = rule.column === undefined ? `all rows of ${all.name} are equal` : `column ${rule.column} has only one value`
   throw new ConfigError(faultText(`split: ${what}`, 'at least 2 groups', 1, 'name another column'))

@@ -60,7 +60,7 @@ export function addRows(sums: Int32Array, table: Table, { columns, size }: Sketc
 }
 
 /** The sums of two random halves of the rows, one after the other. */
-export const sketchHalves: SplitTask<SketchLayout, Int32Array> = {
+export const sketchHalves: SplitTask<SketchLayout, Int32Array | Int8Array> = {
   module: import.meta.url,
   name: 'sketchHalves',
   start: (layout) => (split) => {
@@ -70,7 +70,8 @@ export const sketchHalves: SplitTask<SketchLayout, Int32Array> = {
       addRows(sums, tableOf(block), layout, (row) => (scrambled(first + row, 1) & 1) * layout.size)
       first += block.rows
     }
-    return sums
+    // Every split sends its sums, and they are mostly small.
+    return sums.every((sum) => Math.abs(sum) < 128) ? Int8Array.from(sums) : sums
   },
 }
 
@@ -87,7 +88,10 @@ export function sketchOf(data: Dataset, isUsed: (name: string) => boolean): Seen
   const varied = used.map(({ name, values }) => ({ name, count: new Set(values.subarray(0, 200)).size })).sort((a, b) => b.count - a.count)
   const columns = varied.slice(0, mostColumns).map(({ name }) => name)
   if (size < sizes.least || columns.length === 0) return undefined
-  const halves = [...overSplits(data, sketchHalves, { columns, size })].reduce((a, b) => a.map((sum, at) => sum + b[at]))
+  const halves = [...overSplits(data, sketchHalves, { columns, size })].reduce(
+    (a: Int32Array, b) => a.map((sum, at) => sum + b[at]),
+    new Int32Array(2 * size),
+  )
   const [one, other] = [halves.subarray(0, size), halves.subarray(size)]
   const { pairs, error } = equalPairs(one, other)
   // If a split has kept copies or persons together, new rows are not expected to equal them.
