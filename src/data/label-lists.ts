@@ -1,6 +1,6 @@
 /** A cell such as `grain|wheat`, or a list, gives its row several labels. */
 import { DataError } from '../base/errors.ts'
-import { faultText, listed } from '../base/text/fault-text.ts'
+import { faultText } from '../base/text/fault-text.ts'
 import type { Dataset } from './dataset.ts'
 import { lazyOf } from './disk/lazy-tensor.ts'
 import { excerpt } from './files/file-fault.ts'
@@ -18,7 +18,7 @@ export function textOfLabels(list: unknown): string | undefined {
 /** A list as Python or JSON writes it. */
 const writtenList = /^\[(\s*(['"]).*\2\s*|[\d,\s]*)\]$/s
 
-function labelsIn(cell: string): string[] {
+export function labelsIn(cell: string): string[] {
   if (!writtenList.test(cell)) return cell.split(/[|;]/).flatMap((part) => part.trim() || [])
   return Array.from(cell.matchAll(/"((?:[^"\\]|\\.)*)"|'([^']*)'|\d+/g), ([number, double, single]) => double ?? single ?? number)
 }
@@ -43,17 +43,13 @@ export function withSeveralLabels(rows: Dataset, known: readonly string[] = []):
   return withLabels(rows, found.every((label) => known.includes(label)) ? known : found)
 }
 
-/** Like {@link withSeveralLabels}, for exactly these labels. */
-export function withLabels(rows: Dataset, labels: readonly string[]): Dataset {
+function withLabels(rows: Dataset, labels: readonly string[]): Dataset {
   const { name, classes = [], target, test } = rows
   if (lazyOf(target!)) {
     const fix = 'give each label a column of 0 and 1, and name them with --target a,b,c'
     throw new DataError(faultText(`data: ${name} is too large for lists of labels`, 'a table in memory', 'one on the disk', fix))
   }
   const places = new Map(labels.map((label, at) => [label, at]))
-  const unknown = [...new Set(classes.flatMap(labelsIn))].filter((label) => !places.has(label))
-  if (unknown.length > 0)
-    throw new DataError(faultText(`data: ${name} has unknown labels`, `some of ${listed(labels)}`, listed(unknown), 'remove them'))
   const ofClasses = classes.map((cell) => labelsIn(cell).map((label) => places.get(label)!))
   const values = new Float32Array(rows.rows * labels.length)
   for (const [row, cell] of target!.values.entries()) for (const at of ofClasses[cell] ?? []) values[row * labels.length + at] = 1
@@ -72,4 +68,15 @@ export function requireOneLabel(rows: Dataset): void {
   const got = rows.classes!.find((cell) => labelsIn(cell).length > 1) ?? rows.classes![0]
   const fix = 'tutti run learns several labels; to learn each combination as a class, add --task classes'
   throw new DataError(faultText(`fit: the target of ${rows.name} has lists of labels`, 'one class in each row', excerpt(got), fix))
+}
+
+/** The F1 score of all labels together. A label is predicted if its probability is above 0.5. */
+export function f1OfLabels(truth: ArrayLike<number>, probabilities: ArrayLike<number>, numUnknown = 0): number {
+  let [right, all] = [0, numUnknown]
+  for (let at = 0; at < truth.length; at++) {
+    const found = Number(probabilities[at] > 0.5)
+    right += 2 * found * truth[at]
+    all += found + truth[at]
+  }
+  return right / (all || 1)
 }

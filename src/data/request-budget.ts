@@ -5,6 +5,7 @@ import { counted } from '../base/text/format.ts'
 
 const limits = {
   seconds: { most: 600, noun: 'second', of: ' of sound' },
+  samples: { most: 60_000_000, noun: 'sample', of: ' in all channels' },
   pixels: { most: 200_000_000, noun: 'pixel', of: '' },
   frames: { most: 10_000, noun: 'frame', of: '' },
   tokens: { most: 65_536, noun: 'token', of: ' to generate' },
@@ -15,7 +16,7 @@ type Work = keyof typeof limits
 export class RequestBudget {
   /** Is aborted when nobody needs the answer any more. */
   readonly signal: AbortSignal | undefined
-  readonly #spent = { seconds: 0, pixels: 0, frames: 0, tokens: 0 }
+  readonly #spent = { seconds: 0, samples: 0, pixels: 0, frames: 0, tokens: 0 }
 
   constructor(signal: AbortSignal | undefined) {
     this.signal = signal

@@ -11,7 +11,7 @@ export function isTextFile(path: string): boolean {
 }
 
 /** All lines, including empty ones. @param command - The start of error messages */
-export async function* linesOf(path: string, command: string, context: ReadContext = {}): AsyncGenerator<string> {
+export async function* linesOf(path: string, command: string, context: ReadContext = {}, encoding?: string): AsyncGenerator<string> {
   for (const file of partFiles(path) ?? [path])
-    for await (const { lines } of textLines(textBytes(await openByteStream(file, context), file, command), file)) yield* lines
+    for await (const { lines } of textLines(textBytes(await openByteStream(file, context), file, command, encoding), file)) yield* lines
 }

@@ -10,6 +10,7 @@ import { remoteKind } from '../remote/remote-source.ts'
 import { type Collection, type Example, fileNouns, inputNameOf } from './collection.ts'
 import { forWorkers, offered } from './media-file.ts'
 import { findCocoFolders, isCoco, looksLikeCoco, readCoco } from './sources/coco.ts'
+import { findCvatFolder } from './sources/cvat.ts'
 import { classFolders, findMaskFolders, mostCommonInput } from './sources/folders.ts'
 import { findImageClasses } from './sources/image-classes.ts'
 import { findPathTable } from './sources/path-table.ts'
@@ -112,7 +113,8 @@ async function findBoxesOrMasks(folder: string, files: readonly string[], option
   const inFolders = findMaskFolders(folder, files, options)
   const masks = inFolders && ((await findTablesOfSets(folder, files, options)) ?? inFolders)
   if (masks && options.task === 'mask') return masks
-  const boxes = (await findCocoFolders(folder, files, options)) ?? findYoloFolder(folder, files, options)
+  const boxes =
+    (await findCocoFolders(folder, files, options)) ?? findYoloFolder(folder, files, options) ?? findCvatFolder(folder, files, options)
   if (boxes && masks && !options.task)
     options.note(`${basename(folder)} has boxes and masks, and the model learns the boxes (for the masks, list them in a table)`)
   if (boxes || (masks && options.task !== 'boxes')) return boxes ?? masks

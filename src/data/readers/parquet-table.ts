@@ -158,17 +158,19 @@ export class ParquetTable {
 
   /** The order of a column of dates or times. Undefined for other columns. */
   dayOrder(name: string): DateOrder | undefined {
-    const { element, timeUnit: unit } = this.#columns.find((column) => column.name === name)!
-    if (unit) return 'time'
+    const { element, timeUnit: unit, isInterval } = this.#columns.find((column) => column.name === name)!
+    if (unit || isInterval) return 'time'
     const { type, converted_type: converted = '', logical_type: logical } = element
     return /^(DATE|TIMESTAMP)/.test(converted) || /^(DATE|TIMESTAMP)$/.test(logical?.type ?? '') || type === 'INT96' ? 'year' : undefined
   }
 
   /** Whether a column has texts. Old writers store them as unmarked bytes. */
   isText(name: string): boolean {
-    const { element, isLongInteger } = this.#columns.find((column) => column.name === name)!
+    const { element, isLongInteger, isInterval } = this.#columns.find((column) => column.name === name)!
     const { type = '', converted_type: converted, logical_type: logical } = element
-    return type.endsWith('BYTE_ARRAY') && !isLongInteger && /^(UTF8|STRING|ENUM|UUID|)$/.test(converted ?? logical?.type ?? '')
+    return (
+      type.endsWith('BYTE_ARRAY') && !isLongInteger && !isInterval && /^(UTF8|STRING|ENUM|UUID|)$/.test(converted ?? logical?.type ?? '')
+    )
   }
 
   /** The rows of a piece. A row group is cut only if it is longer than a share. */
@@ -276,7 +278,7 @@ export function integerOfBytes(value: unknown): unknown {
 }
 
 /** A month counts as 30 days, as in DuckDB. */
-function daysOfInterval(value: unknown): unknown {
+export function daysOfInterval(value: unknown): unknown {
   if (!(value instanceof Uint8Array)) return value
   const bytes = Buffer.from(value)
   return 30 * bytes.readInt32LE(0) + bytes.readInt32LE(4) + bytes.readInt32LE(8) / 86_400_000

@@ -5,7 +5,7 @@ import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt } from '../files/file-fault.ts'
 import { fieldOf, isTiff, withField } from './tiff-fields.ts'
 
-const tag = { bitsPerSample: 258, extraSamples: 338, sampleFormat: 339 } as const
+const tag = { bitsPerSample: 258, photometric: 262, samplesPerPixel: 277, extraSamples: 338, sampleFormat: 339 } as const
 const unsigned = 1
 /** Maps mark missing pixels with such values as −9999 and −32768. */
 const missingBelow = -9998
@@ -26,6 +26,7 @@ export async function wideLevels(content: Uint8Array, path: string): Promise<Lev
   if (!isTiff(content)) return undefined
   if (fieldOf(content, tag.bitsPerSample)[0] === 64)
     throw faultAt({ area: 'images', path }, 'the levels have too many bits', 'at most 32', '64', 'save them as float32')
+  requireFewBands(content, path)
   const sharp = await loadSharp()
   const { depth, space, pages = 1, width, height } = await sharp(content).metadata()
   // A smaller second page is only a preview.
@@ -36,7 +37,8 @@ export async function wideLevels(content: Uint8Array, path: string): Promise<Lev
   // sharp would cut off the negative values of 16 bits.
   const isShort = depth === 'short'
   const image = sharp(isShort ? withField(content, tag.sampleFormat, unsigned) : content, { ignoreIcc: true, autoOrient: true })
-  const raw = image.removeAlpha().pipelineColourspace(space).toColourspace(space).raw({ depth: 'float' })
+  const own = isShort ? (await image.metadata()).space : space
+  const raw = image.removeAlpha().pipelineColourspace(own).toColourspace(own).raw({ depth: 'float' })
   const { data, info } = await raw.toBuffer({ resolveWithObject: true })
   const values = new Float32Array(new Uint8Array(data).buffer)
   return {
@@ -45,6 +47,20 @@ export async function wideLevels(content: Uint8Array, path: string): Promise<Lev
     height: info.height,
     channels: info.channels,
   }
+}
+
+/** The bands of grey and of coloured images, by the field `photometric`. */
+const shownBands: Readonly<Record<number, number>> = { 0: 1, 1: 1, 2: 3 }
+
+/** A model reads grey or colour. One further band gets a warning, unless it is opacity. @throws {DataError} if more would be lost */
+function requireFewBands(content: Uint8Array, path: string): void {
+  const [bands = 1] = fieldOf(content, tag.samplesPerPixel)
+  const shown = shownBands[fieldOf(content, tag.photometric)[0]] ?? bands
+  const lost = bands - shown - fieldOf(content, tag.extraSamples).filter((kind) => kind !== 0).length
+  if (lost === 1) warnOnce(tag, `${basename(path)} has a further band, such as infrared, which the model does not read`)
+  if (lost <= 1) return
+  const fix = "save three of them with photometric='rgb', or save all images as one .npz file"
+  throw faultAt({ area: 'images', path }, 'the image has too many bands', 'grey, or red, green and blue', `${bands} bands`, fix)
 }
 
 /** The lowest and the highest level, without those that mark a missing pixel. */
@@ -66,7 +82,7 @@ export function rangeOf({ data }: Levels): LevelRange {
 export async function asPhoto(content: Uint8Array, path: string, range?: LevelRange | 'own'): Promise<Uint8Array> {
   if (!isTiff(content)) return content
   const levels = await wideLevels(content, path)
-  if (!levels) return await withoutExtraBand(content, path)
+  if (!levels) return await withoutExtraBand(content)
   if (range) return await scaled(levels, range === 'own' ? rangeOf(levels) : range)
   // sharp takes colours from 0 to 1, and grey levels from 0 to 255.
   const [lowest, highest] = rangeOf(levels)
@@ -89,11 +105,9 @@ async function scaled({ data, ...raw }: Levels, [black, white]: LevelRange): Pro
 }
 
 /** A second or fourth band is opacity only if the file says so. Aerial photos have infrared there. */
-async function withoutExtraBand(content: Uint8Array, path: string): Promise<Uint8Array> {
+async function withoutExtraBand(content: Uint8Array): Promise<Uint8Array> {
   if (fieldOf(content, tag.extraSamples)[0] !== 0) return content
   const image = (await loadSharp())(content, { ignoreIcc: true, autoOrient: true })
   const { space } = await image.metadata()
-  if (space === 'cmyk') return content
-  warnOnce(tag, `${basename(path)} has a further band, such as infrared, which the model does not read`)
-  return await image.removeAlpha().toColourspace(space).png({ compressionLevel: 0 }).toBuffer()
+  return space === 'cmyk' ? content : await image.removeAlpha().toColourspace(space).png({ compressionLevel: 0 }).toBuffer()
 }

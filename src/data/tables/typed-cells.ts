@@ -15,7 +15,7 @@ import { openFileBytes } from '../files/file-bytes.ts'
 import { dayUnit, valueType } from '../readers/arrow-columns.ts'
 import { openArrow } from '../readers/arrow.ts'
 import { checkedPages, startOf } from '../readers/parquet-pages.ts'
-import { durationsIn, integerOfBytes, ParquetTable, timeUnit } from '../readers/parquet-table.ts'
+import { daysOfInterval, durationsIn, integerOfBytes, ParquetTable, timeUnit } from '../readers/parquet-table.ts'
 import { unreadable } from '../readers/parquet.ts'
 import type { CellBlock } from './cell-blocks.ts'
 import { codedChunk } from './coded-chunk.ts'
@@ -79,6 +79,12 @@ function parquetColumn(tree: SchemaTree, unit: TimeUnit | undefined): Decoded {
   if (logical?.type === 'TIMESTAMP') return timestamps(logical.unit, logical.isAdjustedToUTC)
   if (type === 'INT96' || converted?.startsWith('TIMESTAMP')) return timestamps('MICROS', type !== 'INT96')
   if (converted === 'DATE') return { type: 'date' }
+  if (converted === 'INTERVAL') {
+    // hyparquet refuses this type.
+    delete element.converted_type
+    delete element.logical_type
+    return { type: 'text', convert: (bytes: Uint8Array) => textOfDays(daysOfInterval(bytes) as number, true) }
+  }
   if (converted === 'DECIMAL') {
     // hyparquet would round decimals to float64.
     delete element.converted_type

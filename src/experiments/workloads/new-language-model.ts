@@ -1,5 +1,6 @@
 /** The workload for a new language model on the user's text. */
 import { DataError } from '../../base/errors.ts'
+import { sumOf } from '../../base/sums.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { fromRecords } from '../../data/convert/from-records.ts'
 import { endId } from '../../data/corpora/vocabulary.ts'
@@ -9,9 +10,9 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { optim } from '../../nn/optim.ts'
 import { init } from '../../nn/parameter.ts'
 import { gpt2Network } from '../../nn/pretrained/architectures/gpt2.ts'
-import { learnTokenizer, wordsOf } from '../../nn/pretrained/learn-tokenizer.ts'
+import { learnTokenizer } from '../../nn/pretrained/learn-tokenizer.ts'
 import { textsOf } from '../../nn/pretrained/text-rows.ts'
-import { tokenizerOf } from '../../nn/pretrained/tokenizer.ts'
+import { passagesOf } from '../../nn/pretrained/passages.ts'
 import { schedule } from '../../nn/schedule.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { ownWorkload } from './own-workload.ts'
@@ -27,19 +28,14 @@ export function languageModelWorkload(
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
   const steps = Math.max(2, maxTokens ?? defaults.tokens)
   const linesOf = (set: Dataset): string[] => textsOf(set, undefined).texts.map((line) => `${line}\n`)
-  const { json, size: vocabulary } = learnTokenizer(linesOf(rows), defaults.vocabulary, 'running text')
-  const text = { tokenizer: json, padding: endId, end: endId, column: 'text' }
-  const tokenizer = tokenizerOf(text)
-  const lengths = new Map<string, number>()
-  const lengthOf = (word: string): number => lengths.getOrInsertComputed(word, () => tokenizer.ids(word).length)
-
-  function passagesOf(set: Dataset): Dataset {
-    const records = passages(linesOf(set), steps, lengthOf).map((passage) => ({ text: passage }))
-    if (records.length > 0) return fromRecords(records, { name: set.name, target: 'none', categorical: ['text'], missingValues: [] })
-    throw new DataError(faultText(`run: ${set.name} is too short`, `more than ${steps} tokens`, 'fewer', 'use a longer text'))
-  }
-
-  const data = changeDataset(passagesOf(rows), { test: rows.test && passagesOf(rows.test) })
+  const [trainLines, testLines] = rows.test ? [linesOf(rows), linesOf(rows.test)] : withEndHeldOut(linesOf(rows))
+  const { json, size: vocabulary } = learnTokenizer(trainLines, defaults.vocabulary, 'running text')
+  const text = { tokenizer: json, padding: endId, end: endId, column: 'text', isRunning: true }
+  const [train, test] = [trainLines, testLines].map((lines) => {
+    const records = passagesOf(lines, text, steps).map((passage) => ({ text: passage }))
+    return fromRecords(records, { name: rows.name, target: 'none', categorical: ['text'], missingValues: [] })
+  })
+  const data = changeDataset(train!, { test: changeDataset(test!, { name: `${rows.name} test` }) })
   const { size, learningRate, weightDecay, warmupSteps, batchRows, epochs } = defaults
   const block = { heads: size.heads, activation: 'geluTanh', init: init.normal(0.02) } as const
   const network = gpt2Network(defaults.name, { ...size, vocabulary, positions: steps, steps, block, dropout: 0, isTied: true })
@@ -60,19 +56,17 @@ export function languageModelWorkload(
   return { workload, data }
 }
 
-/** Each passage is just longer than a row, so that its last target is a real token. The next one begins with its last word. */
-function passages(lines: readonly string[], steps: number, lengthOf: (word: string) => number): string[] {
-  const all: string[] = []
-  let words: string[] = []
-  let length = 0
-  for (const line of lines)
-    for (const word of wordsOf(line)) {
-      words.push(word)
-      length += lengthOf(word)
-      if (length <= steps) continue
-      all.push(words.join(''))
-      words = [word]
-      length = lengthOf(word)
-    }
-  return all
+/** The cut may lie inside a line, because a text may have only one. @throws {DataError} for a very short text */
+function withEndHeldOut(lines: readonly string[]): [string[], string[]] {
+  const length = sumOf(lines.map((line) => line.length))
+  if (length < defaults.leastLength)
+    throw new DataError(faultText('run: the text is too short', `at least ${defaults.leastLength} characters`, length, 'use a longer one'))
+  let left = Math.floor((1 - defaults.testShare) * length)
+  let at = 0
+  while (left >= lines[at]!.length) left -= lines[at++]!.length
+  const [before, after] = [lines[at]!.slice(0, left).toWellFormed(), lines[at]!.slice(left).toWellFormed()]
+  return [
+    [...lines.slice(0, at), before],
+    [after, ...lines.slice(at + 1)],
+  ]
 }

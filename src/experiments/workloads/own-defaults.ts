@@ -75,7 +75,9 @@ export const ownDefaults = {
   /** The model for a plain text, and its training with AdamW. */
   languageModel: {
     name: 'transformer-lm',
-    split: 'last:10%',
+    testShare: 0.1,
+    /** In characters. */
+    leastLength: 1000,
     size: { width: 128, layers: 4, heads: 4 },
     vocabulary: 1024,
     /** The length of a row, and of the longest text that the model can write. */

@@ -32,6 +32,10 @@ export function networkClasses({ model, table: { classes, origin, labels, isRegr
   return dims === 1 && width > 1 ? upTo(width).map((at) => classes?.[at] ?? at) : undefined
 }
 
+/** Whether a network has learned two classes with one output, as a reranker does. That is the logit of the second. */
+export const scoresTwoClasses = ({ model, table }: Network): boolean =>
+  table.classes?.length === 2 && elementsPerSample(outputNamed(model.graph, 'output').shape) === 1
+
 /** The default of the option `batchSize` on a GPU. */
 export const gpuBatchSizeOf = remembered(({ model, table }: Network): number => gpuBatchSize(inferenceGraph(model), rowKindOf(table)))
 

@@ -102,6 +102,8 @@ export interface TextJSON extends SideColumns {
   readonly generation?: GenerationJSON
   /** Set if an encoder reads the prompt. `start` is the first token of the decoder, and `tokenizer` that of the prompt if it differs. */
   readonly source?: { readonly start: number; readonly tokenizer?: string }
+  /** Whether the model has learned one running text, in which the end of a line is a token like any other. */
+  readonly isRunning?: boolean
   /** Whether the model generates without a key-value cache. */
   readonly isUncached?: boolean
 }

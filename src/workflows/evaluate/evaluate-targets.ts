@@ -4,7 +4,8 @@ import { ConfigError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
-import { withLabels } from '../../data/label-lists.ts'
+import { scoresTwoClasses } from '../../nn/inference/network-answers.ts'
+import { evaluateColumn } from './evaluate-column.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { usualLabels } from '../../data/readers/numpy-archive.ts'
 import { arrayShapes } from '../../data/readers/numpy.ts'
@@ -52,21 +53,6 @@ async function unneededColumns(file: string, targets: readonly string[], layout:
   return (await isSeparatedText(file)) ? [] : others.slice(1)
 }
 
-/** The column with the lists of labels. Undefined if each label has its own column. */
-async function columnOfLists(
-  file: string,
-  labels: readonly string[],
-  target: string | undefined,
-  layout: RowOptions,
-): Promise<string | undefined> {
-  if ((await findReader(file)).id === 'numpy') return undefined
-  const names = (await headerOf(file, layout)).map(({ name }) => name)
-  if (target !== undefined) return names.includes(target) && !labels.includes(target) ? target : undefined
-  if (labels.some((label) => names.includes(label))) return undefined
-  const fix = 'if one column has lists of labels, name it with --target'
-  throw new ConfigError(faultText(`evaluate: ${basename(file)} has no column for any label`, listed(labels), listed(names), fix))
-}
-
 /** Computes the loss and the metric. @returns undefined if the target is one column, which gets the full report instead */
 export async function evaluateTargets(
   trained: TrainedModel,
@@ -79,13 +65,9 @@ export async function evaluateTargets(
   const layout = present({ sheet, headerRow, encoding, decimal, dates })
   const flags = { ...present({ target }), ...layout } as Reading
   const names = table.labels?.some((label, at) => label !== String(at)) ? table.labels : undefined
-  const listColumn = names && (await columnOfLists(file, names, target, layout))
-  const asked = listColumn
-    ? ({ ...flags, target: listColumn, task: 'classes' } as const)
-    : target === undefined
-      ? { ...flags, targets: names }
-      : flags
-  const reading = await readingFor(trained, file, asked)
+  const ofColumn = (names ?? scoresTwoClasses(trained)) && (await evaluateColumn(trained, file, given, caller))
+  if (ofColumn) return ofColumn
+  const reading = await readingFor(trained, file, target === undefined ? { ...flags, targets: names } : flags)
   if (!table.labels && (await hasOneTarget(trained, file, reading))) return undefined
   refuseOthers('evaluate', given, accepted, 'a model with several targets')
   if (names && reading.targets?.some((name, at) => name !== names[at] && names.includes(name)))
@@ -93,12 +75,12 @@ export async function evaluateTargets(
 
   const { output } = caller
   const own = trained[answerer]()
-  const targets = listColumn ? [listColumn] : reading.targets
   const isTable =
-    targets !== undefined && (own.inputs.kind === 'columns' || table.text?.column !== undefined) && (await findReader(file)).id !== 'numpy'
-  const ignored = isTable && { ignore: [await unneededColumns(file, targets, layout)] }
-  const read = await readUserFile(file, { ...reading, ...ignored }, output)
-  const rows = listColumn ? withLabels(read, names) : read
+    reading.targets !== undefined &&
+    (own.inputs.kind === 'columns' || table.text?.column !== undefined) &&
+    (await findReader(file)).id !== 'numpy'
+  const ignored = isTable && { ignore: [await unneededColumns(file, reading.targets!, layout)] }
+  const rows = await readUserFile(file, { ...reading, ...ignored }, output)
   const chosen = chooseObjective(trained, rows)
   const loss = (table.isRegression && chosen.loss !== 'model' ? 'mean-squared-error' : chosen.loss) as LossName
   const metric = loss === 'binary-cross-entropy' ? 'f1' : defaultMetric(loss)

@@ -75,6 +75,7 @@ export async function readExamples(
     notes?.checked(1)
     if (record[columns.column] === undefined) notes?.lacks(columns.column, undefined)
     try {
+      if (!reading.isLenient) requireNothingLost(record, names, columns, row)
       if (hasAnswer(record, columns, row)) cells.push(names.map((name) => cellText(record[name])))
     } catch (error) {
       throw inWhole(error, 0, path)
@@ -104,6 +105,19 @@ export async function readExamples(
 const tableFormats = ['csv', 'tsv', 'xlsx', 'json', 'parquet', 'arrow']
 
 export const cellText = (cell: unknown): string => (Number.isNaN(cell) ? '' : textOf(cell))
+
+/** Without these columns, a model would learn the answers that people have rejected, or answers without their earlier turns. */
+function requireNothingLost(record: Fields, names: readonly string[], columns: ExampleColumns, row: number): void {
+  const unused = (name: string): string => (names.includes(name) && !Object.values(columns).includes(name) ? cellText(record[name]) : '')
+  if (/^false$/i.test(unused('label'))) {
+    const fix = 'remove such rows, or learn them too with --ignore label'
+    throw new DataError(faultText('text: an answer is marked as bad', 'only good answers', `the label false in row ${row}`, fix), { row })
+  }
+  if (/^\[\s*[[{]/.test(unused('history'))) {
+    const fix = 'write all turns as messages, or add --ignore history'
+    throw new DataError(faultText('text: the earlier turns would be lost', 'a column messages', `a history in row ${row}`, fix), { row })
+  }
+}
 
 /** The rows are checked here, because they have other numbers once some are held out. */
 function hasAnswer(record: Fields, columns: ExampleColumns, row: number): boolean {

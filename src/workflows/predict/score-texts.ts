@@ -1,4 +1,7 @@
 import { basename } from 'node:path'
+import { isTextFile, linesOf } from '../../data/files/text-file.ts'
+import { passagesOf } from '../../nn/pretrained/passages.ts'
+import { stepsOf } from '../../nn/shorten.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
 import type { RowNotes } from '../../data/preprocessing/row-notes.ts'
@@ -46,7 +49,10 @@ export async function scoreTexts(
   const examples = found && examplesOf(found.rows, found.columns)
   const rows = examples ? exampleRows(model, text, examples, file) : []
   const mostRows = reading.rows ?? Infinity
-  if (!examples)
+  if (!examples && text.isRunning && isTextFile(path)) {
+    const lines = await Array.fromAsync(linesOf(path, 'evaluate', {}, reading.encoding), (line) => `${line}\n`)
+    for (const row of runningRows(model, text, passagesOf(lines.slice(0, mostRows), text, stepsOf(model)))) rows.push(row)
+  } else if (!examples)
     for await (const { block } of textBlocks(path, { ...reading, trainedOn: text.column, blockRows: 4096 }, {})) {
       rows.push(...runningRows(model, text, block.values.filter(Boolean).slice(0, mostRows - rows.length)))
       if (rows.length >= mostRows) break

@@ -2,6 +2,7 @@
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import type { Dataset, Tensor } from '../../data/dataset.ts'
+import { copiedRows } from '../../data/disk/blocks.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { isNumber } from '../../data/preprocessing/table.ts'
 import { libsvmQueries } from '../../data/readers/libsvm-queries.ts'
@@ -22,7 +23,7 @@ import { Ranker } from '../../estimators/ranking/ranker.ts'
 export function rankingPlace(table: Dataset, options: WorkflowOptions): RowPlace {
   const { within = qid, seed = 1 } = options
   const { rows: given, count, groups, names } = separateQueries(table, options.within)
-  const better = options.better ?? usualDirection(table, options)
+  const better = options.better ?? usualDirection(withGrades(given), groups, options)
   const rows = better === 'lower' ? negated(withGrades(given)) : withGrades(given)
   if (count < 2 || count === rows.rows) {
     const got = count < 2 ? 'one query' : 'another query in each row'
@@ -40,11 +41,20 @@ export function rankingPlace(table: Dataset, options: WorkflowOptions): RowPlace
 
 const placeName = /(^|[^a-z])(pos|position|rank|ranking|place|placing)([^a-z]|$)/i
 
-/** @throws {ConfigError} if the name of the target suggests that 1 is the best */
-function usualDirection({ targetName = '' }: Dataset, { resume }: WorkflowOptions): 'higher' {
-  if (resume !== undefined || !placeName.test(targetName)) return 'higher'
+/** @throws {ConfigError} if the name or the values of the target suggest that 1 is the best */
+function usualDirection({ targetName = 'the target', target }: Dataset, queries: Tensor<'float64'>, { resume }: WorkflowOptions): 'higher' {
+  if (resume !== undefined || !(placeName.test(targetName) || countsRows(target!, queries))) return 'higher'
   const fix = 'add --better lower if 1 is the best, or else --better higher'
   throw new ConfigError(faultText('ranking: the target may be a position', 'grades, of which a higher one is better', targetName, fix))
+}
+
+/** Whether the targets of most queries are the numbers from 1, each once. Only the first rows are read. */
+function countsRows(target: Tensor, queries: Tensor<'float64'>): boolean {
+  const first = { start: 0, end: Math.min(target.shape[0], 5000) }
+  const [targets, groups] = [copiedRows(target, first).values, copiedRows(queries, first).values]
+  const lists = [...Map.groupBy(Array.from(targets), (_, row) => groups[row]).values()].filter(({ length }) => length > 2)
+  const counting = lists.filter((list) => list.toSorted((a, b) => a - b).every((value, at) => value === at + 1))
+  return counting.length > 0.8 * lists.length
 }
 
 function negated(rows: Dataset): Dataset {

@@ -14,6 +14,8 @@ import { evenSample, rowsAtHand } from '../../estimators/trust/sample.ts'
 import { verdictOf } from '../../estimators/trust/verdict.ts'
 import type { DeviceChoice } from '../../nn/device-choice.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
+import { f1OfLabels } from '../../data/label-lists.ts'
+import { scoresTwoClasses } from '../../nn/inference/network-answers.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
 
 /** A verdict needs no more rows than these. A pretrained model takes far longer for each. */
@@ -39,7 +41,16 @@ export async function judgeNetwork(model: TrainedModel, judging: Judging, choice
   const test = labelledRows(evenSample(rowsAtHand(judging.test), Math.ceil(most)))
   const { classes } = test
   const { values, labels, probabilities } = await model.predict(test, choice)
-  if (areSeveral) return judgeTargets(probabilities ?? values, { ...judging, test })
+  if (areSeveral) return judgeTargets(probabilities ?? values, { ...judging, test }, probabilities !== undefined)
+  if (scoresTwoClasses(model)) {
+    const shares = Array.from(values, (score) => 1 / (1 + Math.exp(-score)))
+    const outputs = { values: Float64Array.from(shares.flatMap((share) => [1 - share, share])), classes: classes! }
+    return judgePredictions(
+      Array.from(values, (score) => Number(score > 0)),
+      { ...judging, test },
+      outputs,
+    )
+  }
   if (classes ? !labels : values.length !== test.rows) return undefined
   const predicted = classes ? labels!.map((label) => classes.indexOf(label)) : values
   const outputs = { values: Float64Array.from(probabilities ?? values), classes: model.classes ?? [] }
@@ -47,7 +58,7 @@ export async function judgeNetwork(model: TrainedModel, judging: Judging, choice
 }
 
 /** Judges all targets of the rows together, each as its distance from its own mean. */
-function judgeTargets(predicted: Float32Array, { rule, test }: Judging): RunJudgement | undefined {
+function judgeTargets(predicted: Float32Array, { rule, test }: Judging, areLabels: boolean): RunJudgement | undefined {
   const { values: truth } = test.target!
   const width = truth.length / test.rows
   if (predicted.length !== truth.length) return undefined
@@ -60,7 +71,11 @@ function judgeTargets(predicted: Float32Array, { rule, test }: Judging): RunJudg
     upTo(truth.length).map((at) => Math.floor(at / width)),
   )
   const cells = changeDataset(repeated, { target })
-  return judgePredictions(centred(predicted), { rule, train: cells, test: cells })
+  const judgement = judgePredictions(centred(predicted), { rule, train: cells, test: cells })
+  if (!areLabels) return judgement
+  const [own, usual] = [predicted, upTo(truth.length).map((at) => means[at % width]!)].map((shares) => f1OfLabels(truth, shares).toFixed(3))
+  const text = `Its F1 score is ${own}; always predicting the labels that most rows have gives ${usual}.`
+  return { ...judgement, verdict: { ...judgement.verdict, text } }
 }
 
 /** @param predicted - A value or the position of a class, for each row of `test`. The baseline is the best constant for these rows */

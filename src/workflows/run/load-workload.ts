@@ -1,6 +1,6 @@
 /** Loads the rows and the model that the options of a run name. */
 import type { Dataset } from '../../data/dataset.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { ConfigError, DataError } from '../../base/errors.ts'
 import { warningText } from '../../estimators/trust/warning.ts'
 import { defaultModelFor, learnsFromUnlabelled, ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import type { AnyWorkload, Workload } from '../../experiments/workloads/workload.ts'
@@ -63,7 +63,10 @@ export async function loadOwn(settings: OwnSettings, output: Reporter, check = n
   refuseAugment(settings)
   if (settings.model === ownDefaults.languageModel.name) return await recipeFor(await readPlainText(settings, output), options)
   if (isTextTask(settings)) return await recipeFor(await readForTranslator(settings, output), options)
-  return await loadTable(settings, output, check)
+  return await loadTable(settings, output, check).catch((error: unknown) => {
+    const mayBeText = error instanceof DataError && /\.txt$/i.test(settings.data ?? '') && error.message.startsWith('csv:')
+    throw mayBeText ? new DataError(error.message.replace(/\)$/, '; for a plain text, add --task text)'), error.details, error) : error
+  })
 }
 
 async function loadTable(settings: OwnSettings, output: Reporter, check: WorkloadCheck): Promise<Loaded> {

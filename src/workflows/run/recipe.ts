@@ -138,7 +138,7 @@ const runningText: Task = {
   accepts: ({ model }) => model === ownDefaults.languageModel.name,
   async recipe(material, options) {
     const { languageModelWorkload } = await import('../../experiments/workloads/new-language-model.ts')
-    const { rows } = await rowsOf(material, { ...options, split: options.split ?? ownDefaults.languageModel.split })
+    const rows = options.split === undefined ? (material.data as Dataset) : (await rowsOf(material, options)).rows
     return languageModelWorkload(rows, options.id, options)
   },
 }

@@ -34,10 +34,14 @@ export async function readPlainText(settings: OwnSettings, output: Reporter): Pr
 }
 
 /** A table with one row for each line of a .txt file. */
-export async function readLines(path: string, { rows: most = Infinity }: OwnSettings, isKept = (_: string) => true): Promise<Dataset> {
+export async function readLines(
+  path: string,
+  { rows: most = Infinity, encoding }: OwnSettings,
+  isKept = (_: string) => true,
+): Promise<Dataset> {
   const { linesOf } = await import('../../data/files/text-file.ts')
   const lines: { text: string }[] = []
-  for await (const line of linesOf(path, 'run')) if (isKept(line) && lines.push({ text: line }) >= most) break
+  for await (const line of linesOf(path, 'run', {}, encoding)) if (isKept(line) && lines.push({ text: line }) >= most) break
   if (lines.length === 0) throw new DataError(shownText(`run: ${path} has no texts — expected one in each line`))
   const { fromRecords } = await import('../../data/convert/from-records.ts')
   return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })

@@ -14,10 +14,10 @@ export interface RequestForm {
   readonly takesFiles?: boolean
 }
 
-/** A white pixel as PNG, a silent sample as WAV, and a pixel as GIF. */
+/** A white pixel as PNG, a silent sample as WAV at the highest rate of any model, and a pixel as GIF. */
 const exampleFiles = {
   image: 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==',
-  audio: 'UklGRiYAAABXQVZFZm10IBAAAAABAAEAQB8AAIA+AAACABAAZGF0YQIAAAAAAA==',
+  audio: 'UklGRiYAAABXQVZFZm10IBAAAAABAAEAgLsAAAB3AQACABAAZGF0YQIAAAAAAA==',
   video: 'R0lGODlhAQABAIAAAP///wAAACwAAAAAAQABAAACAkQBADs=',
 }
 

@@ -102,8 +102,12 @@ async function wholeSound(file: MediaFile, budget: RequestBudget | undefined): P
   const [content, path] = [await contentOf(file), file.path]
   const place = { area: 'audio', path } as const
   // A header may state a wrong length, so ffmpeg stops just beyond the budget.
-  const until = budget ? ['-t', String(budget.left('seconds') + 1)] : []
-  const asWav = () => ffmpeg(content, place, ['-map', '0:a:0', ...until, '-c:a', 'pcm_f32le', '-f', 'wav'], budget?.signal)
+  const until = budget ? ['-t', String(budget.left('seconds') + 1), '-fs', String(4 * budget.left('samples') + 1024)] : []
+  async function asWav(): Promise<Uint8Array> {
+    const bytes = await ffmpeg(content, place, ['-map', '0:a:0', ...until, '-c:a', 'pcm_f32le', '-f', 'wav'], budget?.signal)
+    budget?.spend('samples', bytes.length / 4)
+    return bytes
+  }
   const sound = content.length === 0 ? undefined : (readWav(content, path) ?? readWav(await asWav(), path))
   if (sound) budget?.spend('seconds', sound.samples.length / sound.rate)
   if (sound?.samples.length) return sound

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { throwIfAborted } from '../../../base/abort.ts'
+import { beforeExitNow } from '../../../base/before-exit.ts'
 import { BackendError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { formatBytes } from '../../../base/text/format.ts'
@@ -29,10 +30,11 @@ export async function ffmpeg(content: Uint8Array, place: Place, outputFlags: rea
     const running = promisify(execFile)('ffmpeg', flags, { encoding: 'buffer', signal, ...limits })
     // ffmpeg may have enough before the end of the file.
     running.child.stdin?.on('error', () => {}).end(content)
-    return (await running).stdout
+    const forget = beforeExitNow(() => running.child.kill('SIGKILL'))
+    return (await running.finally(forget)).stdout
   }
-  // The system kills a process if memory is short, and that may pass.
-  const mayPass = (error: Failure): boolean => error.signal === 'SIGKILL' && !isOverLimit(error)
+  // A lack of memory may pass. Ctrl-C also reaches ffmpeg, but the command decides what it means.
+  const mayPass = (error: Failure): boolean => wasStopped(error) && !isOverLimit(error) && !signal?.aborted
   try {
     return await decode().catch((error: Failure) => (mayPass(error) ? decode() : Promise.reject(error)))
   } catch (error) {
@@ -50,6 +52,15 @@ interface Failure {
 
 const isOverLimit = ({ code, killed }: Failure): boolean => killed === true || code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER'
 
+/** The cache complains about every seek to the end of a pipe, although it then reads up to there. */
+const firstLineOf = (said: string): string => said.split('\n').find((line) => !/^\[cache |Last message repeated/.test(line)) ?? ''
+
+/** ffmpeg catches SIGINT and SIGTERM, and then ends with 255. */
+function wasStopped({ code, signal, stderr }: Failure): boolean {
+  const said = String(stderr ?? '')
+  return Boolean(signal) || (code === 255 && (firstLineOf(said) === '' || said.includes('Immediate exit requested')))
+}
+
 /** Only a verdict of ffmpeg about the content is a fault of the file. */
 function faultOf(failure: Failure, place: Place): Error {
   const { code, signal, stderr } = failure
@@ -65,12 +76,9 @@ function faultOf(failure: Failure, place: Place): Error {
   const said = String(stderr ?? '')
   if (/in cache failed|ff_tempfile|Failed to create tempfile/.test(said))
     return new BackendError(faultText(`${area}: ffmpeg cannot keep a copy of ${path}`, 'free space in /tmp', 'none', 'delete some files'))
-  // The cache complains about every seek to the end of a pipe, although it then reads up to there.
-  const line = said.split('\n').find((each) => !/^\[cache |Last message repeated/.test(each)) ?? ''
-  // ffmpeg catches SIGINT and SIGTERM, and then ends with 255.
-  const wasStopped = code === 255 && (line === '' || said.includes('Immediate exit requested'))
-  if (signal || wasStopped || typeof code === 'string') {
-    const cause = signal ?? (wasStopped ? 'a signal' : String(code))
+  const line = firstLineOf(said)
+  if (wasStopped(failure) || typeof code === 'string') {
+    const cause = signal ?? (code === 255 ? 'a signal' : String(code))
     return new BackendError(
       faultText(`${area}: ffmpeg was stopped at ${path}`, 'its result', cause, 'check the free memory, and try again'),
     )

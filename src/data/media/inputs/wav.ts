@@ -30,12 +30,13 @@ const sparedBytes = 128
 const rates = { least: 1000, most: 768_000 }
 
 /**
- * Averages all channels.
+ * Averages all channels. If they cancel each other, the loudest one is taken.
  * @returns undefined for another format or encoding
  * @throws {DataError} if the file is damaged
  */
 export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
   const textAt = (at: number): string => String.fromCharCode(...bytes.subarray(at, at + 4))
+  if (textAt(0) === 'RIFX' && bytes[35] === 24) throw rareEncoding(path)
   if (textAt(0) !== 'RIFF' || textAt(8) !== 'WAVE') return undefined
   const damaged = (expected: string, got: string) =>
     faultAt({ area: 'audio', path }, 'the recording is damaged', expected, got, 'fetch it again, or remove it')
@@ -43,7 +44,10 @@ export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
   let format: Format | undefined
   for (let start = 20; start <= bytes.length;) {
     const [name, size, left] = [textAt(start - 8), view.getUint32(start - 4, true), bytes.length - start]
-    if (name === 'fmt ' && size >= 16 && size <= left) format = formatAt(view, start, size)
+    if (name === 'fmt ' && size >= 16 && size <= left) {
+      if (misreadTags.includes(view.getUint16(start, true))) throw rareEncoding(path)
+      format = formatAt(view, start, size)
+    }
     if (name === 'data') {
       if (!format) return undefined
       const { rate } = format
@@ -57,6 +61,12 @@ export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
   }
   throw damaged('samples after the header', 'none')
 }
+
+/** ffmpeg gives wrong samples for NMS ADPCM and G.721, and for 24 bits with the highest byte first. */
+const misreadTags = [0x38, 0x40]
+
+const rareEncoding = (path: string): Error =>
+  faultAt({ area: 'audio', path }, 'the encoding cannot be read', 'a usual one', 'a rare one', 'convert it with sndfile-convert -pcm16')
 
 interface Format {
   readonly channels: number
@@ -74,12 +84,25 @@ function formatAt(view: DataView, start: number, size: number): Format | undefin
   return read && { channels, rate: view.getUint32(start + 4, true), sampleBytes, read }
 }
 
+/** The mean of channels in opposite phase keeps less than this share of their energy. */
+const leastEnergy = 0.05
+
 function mixed(view: DataView, start: number, size: number, { channels, sampleBytes, read }: Format): Float32Array {
   const samples = new Float32Array(Math.floor(size / (channels * sampleBytes)))
+  const energies = new Float64Array(channels)
+  let energy = 0
   for (let i = 0, at = start; i < samples.length; i++) {
     let sum = 0
-    for (let channel = 0; channel < channels; channel++, at += sampleBytes) sum += read(view, at)
+    for (let channel = 0; channel < channels; channel++, at += sampleBytes) {
+      const sample = read(view, at)
+      sum += sample
+      energies[channel] += sample * sample
+    }
     samples[i] = sum / channels
+    energy += sum * sum
   }
-  return samples
+  const most = energies.reduce((a, b) => Math.max(a, b))
+  if (!(energy < leastEnergy * most)) return samples
+  const first = start + energies.indexOf(most) * sampleBytes
+  return samples.map((_, i) => read(view, first + i * channels * sampleBytes))
 }

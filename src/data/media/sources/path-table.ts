@@ -71,8 +71,30 @@ export async function filesOfTable(path: string, options: SourceOptions & Requir
   throw new ConfigError(faultText(what, 'a column of paths', listed([...table.columns.keys()]), 'write each path with its ending'))
 }
 
-function collectionOf(table: Table, column: string, options: SourceOptions): Collection {
+/** Roboflow gives each class a column of 0 and 1. @throws {DataError} if a row does not have exactly one class */
+function withClassColumn(table: Table, column: string, { target, note }: SourceOptions): Table {
+  const others = [...table.columns].filter(([name]) => name !== column)
+  const areFlags = others.length > 1 && others.every(([, cells]) => cells.every((cell) => cell === '0' || cell === '1'))
+  if (target !== undefined || !areFlags || !table.hasHeader) return table
+  const classes = table.places.map((place, row) => {
+    const own = others.flatMap(([name, cells]) => (cells[row] === '1' ? name.trim() : []))
+    if (own.length === 1) return own[0]
+    const fix = 'a model of files learns one target, so name its column'
+    throw new DataError(faultText(`data: ${place}: the class is not clear`, 'one column with a 1', listed(own) || 'none', fix))
+  })
+  note(`${basename(table.path)}: each column of 0 and 1 is one class`)
+  return {
+    ...table,
+    columns: new Map([
+      [column, table.columns.get(column)!],
+      ['class', classes],
+    ]),
+  }
+}
+
+function collectionOf(given: Table, column: string, options: SourceOptions): Collection {
   const { group, note } = options
+  const table = withClassColumn(given, column, options)
   const name = basename(table.path)
   const input = inputOf(kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!, options)
   const { fileAt, times } = filesWithSpans(table, column, input, options)
@@ -106,12 +128,16 @@ function collectionOf(table: Table, column: string, options: SourceOptions): Col
   return { name, input, target, column, targetColumn, examples }
 }
 
+const usualTarget = /^(label|class|sentence|transcript|transcription|text)$/i
+
 function targetColumnOf(table: Table, ofFiles: readonly string[], { target, known, group, ignore = [] }: SourceOptions): string {
   const named = target ?? (table.hasHeader && table.columns.size > 2 ? known?.targetColumn : undefined)
   if (named !== undefined) return columnNamed(table, 'target', named)
   const taken = [...ofFiles, group, ...ignore.map((each) => columnNamed(table, 'ignore', each))]
-  const last = [...table.columns.keys()].findLast((name) => !taken.includes(name))
-  if (last !== undefined) return last
+  const others = [...table.columns.keys()].filter((name) => !taken.includes(name))
+  const last = others.at(-1)
+  // Common Voice ends with an empty column.
+  if (last !== undefined) return filledCells(table, last).length > 0 ? last : (others.find((name) => usualTarget.test(name)) ?? last)
   throw new ConfigError(faultText(`data: ${basename(table.path)} has no target`, 'a column of labels', 'only paths', 'add one'))
 }
 

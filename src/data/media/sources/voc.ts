@@ -26,6 +26,9 @@ export function findVocFolder(folder: string, files: readonly string[], { note }
   return async () => {
     note(`each image has its boxes in an XML file, as ${pairs[0].image} has ${basename(pairs[0].labels)}`)
     if (pairs.length < images.length) note(`images without an XML file of their own are left out, here ${images.length - pairs.length}`)
+    const used = new Set(pairs.map(({ labels }) => labels))
+    const strays = files.filter((file) => /\.xml$/i.test(file) && !used.has(join(folder, file)))
+    if (strays.length > 0) note(`XML files without an image, such as ${strays[0]}, are left out, here ${strays.length}`)
     const setOf = listedSets(folder, files, 'Main', note)
     const rows = pairs.map(({ image, labels }) => {
       const set = setOf(image) ?? setOfFile(image)

@@ -120,12 +120,18 @@ export async function surveyMasks(collection: Collection, { workers, signal, not
   if (values.length < 2 || values.length > mostClasses) {
     const expected = `areas of 2 to ${mostClasses} grey levels or colours`
     throw new DataError(
-      faultText(`masks: ${collection.name} has no usable classes`, expected, values.length, 'save PNG files with one value per class'),
+      faultText(
+        `masks: ${collection.name} has no usable classes`,
+        expected,
+        values.length,
+        'save PNG files with one value per class; if they number objects, add --masks objects',
+      ),
     )
   }
   const classes = values.map(valueName)
   const isBlurred = all.length < counts.size
-  note(`the masks have ${classes.length} classes: ${listed(classes)}`)
+  const mayCount = !collection.masks && tops.every((top) => top >= 0) && new Set(tops).size > 1 && values.length > 2
+  note(`the masks have ${classes.length} classes: ${listed(classes)}${mayCount ? ' (if they number objects, add --masks objects)' : ''}`)
   const mark = ignored === borderColour ? `the index 255 or the colour ${valueName(ignored)}` : `the value ${ignored}`
   if (ignored !== undefined) note(`pixels with ${mark} count as unlabelled`)
   if (isBlurred) note('the masks have blurred edges, so each other value counts as the nearest class')

@@ -49,7 +49,7 @@ export async function readPrompts(model: Model, text: TextJSON, texts: readonly 
     if (own.length <= room) return { tokens: own, isChat: conversation !== undefined }
     const expected = `at most ${room} tokens${options.tokens === undefined ? '' : ` before ${tokens} new ones`}`
     const got = `${own.length > positions ? 'more' : own.length} in row ${row}`
-    const fix = `set maxTokens to ${room} or less, to read only the end of a prompt`
+    const fix = `${options.tokens === undefined ? '' : 'ask for fewer tokens, or '}set maxTokens to ${room} or less, to read only the end of a prompt`
     throw new DataError(faultText('predict: a prompt is too long', expected, got, fix), { row })
   }
 

@@ -1,0 +1,63 @@
+/** Boxes in CVAT's own format: one file `annotations.xml` beside the folder `images`. */
+import { basename, join } from 'node:path'
+import { asFileFault, excerpt, faultAt } from '../../files/file-fault.ts'
+import { elements, xmlAttribute } from '../../files/xml.ts'
+import type { Box } from '../../metrics/box-precision.ts'
+import { boundsOf } from './coco.ts'
+import { inSets, type ReadSource, setOfFolder, type SourceOptions, textIn } from './source.ts'
+
+const labelFile = 'annotations.xml'
+
+type Attribute = (name: string) => string | undefined
+
+/** The points x₁, y₁, x₂, y₂, … of each kind of shape. */
+const shapes: Readonly<Record<string, (attribute: Attribute) => number[]>> = {
+  box: (attribute) => ['xtl', 'ytl', 'xbr', 'ybr'].map((name) => Number(attribute(name))),
+  polygon: (attribute) => (attribute('points') ?? '').split(/[,;]/).map(Number),
+  mask(attribute) {
+    const [left, top, width, height] = ['left', 'top', 'width', 'height'].map((name) => Number(attribute(name)))
+    return [left, top, left + width, top + height]
+  },
+}
+
+/** @param files - Relative to the folder */
+export function findCvatFolder(folder: string, files: readonly string[], { note }: SourceOptions): ReadSource | undefined {
+  const path = join(folder, labelFile)
+  const text = files.includes(labelFile) ? textIn(path) : ''
+  if (!text.includes('<annotations>')) return undefined
+  const known = new Set(files)
+
+  function rowOf([, attributes, content = '']: RegExpExecArray) {
+    const [name = '', subset = '', width, height] = ['name', 'subset', 'width', 'height'].map((key) => xmlAttribute(attributes, key))
+    const stem = [join('images', subset, name), join('images', name), name]
+    const file = stem.find((each) => known.has(each)) ?? stem[1]
+    const frame = { width: Number(width), height: Number(height) }
+    const example = { path: join(folder, file), boxes: boxesIn(content, path), ...(frame.width > 0 && frame.height > 0 && { frame }) }
+    return [setOfFolder(subset), example] as const
+  }
+
+  return async () => {
+    try {
+      const rows = elements(text, 'image').map(rowOf)
+      if (rows.length === 0)
+        throw faultAt({ area: 'cvat', path }, 'there are no images', 'CVAT for images', 'another format', 'export it again')
+      const others = text.match(/<(polyline|points|ellipse|cuboid|skeleton|tag) label=/g)?.length ?? 0
+      if (others > 0) note(`${labelFile}: labels that are no boxes, polygons or masks are left out, here ${others}`)
+      return { name: basename(folder), input: 'image', target: 'boxes', ...inSets(rows, note) }
+    } catch (error) {
+      throw asFileFault(error, { area: 'cvat', path }, 'the file cannot be read', 'complete XML', 'export it again')
+    }
+  }
+}
+
+function boxesIn(image: string, path: string): Box[] {
+  return Object.entries(shapes).flatMap(([shape, pointsOf]) =>
+    elements(image, shape).map(([, attributes]) => {
+      const label = xmlAttribute(attributes, 'label')
+      const bounds = boundsOf(pointsOf((name) => xmlAttribute(attributes, name)))
+      if (label && bounds && !Number(xmlAttribute(attributes, 'rotation'))) return { class: label, ...bounds }
+      const expected = 'a label, corners and no rotation'
+      throw faultAt({ area: 'cvat', path }, `a ${shape} cannot be read`, expected, excerpt(attributes), 'correct it, or export COCO')
+    }),
+  )
+}
