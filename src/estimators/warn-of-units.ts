@@ -5,6 +5,8 @@
 import { upTo } from '../base/up-to.ts'
 import { warn } from '../base/warn.ts'
 import type { Dataset } from '../data/dataset.ts'
+import { lazyOf } from '../data/disk/lazy-tensor.ts'
+import { evenRows } from './trust/sample.ts'
 import { copiedRows } from '../data/disk/blocks.ts'
 import { isSparse, widthOf } from '../data/sparse.ts'
 
@@ -74,7 +76,9 @@ const spanOf = ({ low, high }: Column): number => high - low
 /** The columns that vary in about the first `count` values, from the narrowest to the widest. */
 function columnsOf({ features, rows, normalize: { scale, shift } }: Table, count: number): Column[] {
   const width = widthOf({ features })
-  const { values } = copiedRows(features, { start: 0, end: Math.min(rows, Math.max(leastRows, Math.ceil(count / width))) })
+  const end = Math.min(rows, Math.max(leastRows, Math.ceil(count / width)))
+  // Workers pick scattered rows. For a range, the driver might fetch a whole split, to find its training rows.
+  const { values } = copiedRows(features, lazyOf(features) ? evenRows(rows, end) : { start: 0, end })
   const columns = upTo(width).map((at) => {
     let [low, high] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
     for (let place = at; place < values.length; place += width) {

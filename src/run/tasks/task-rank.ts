@@ -1,18 +1,25 @@
 import { deflateRawSync } from 'node:zlib'
+import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
 import type { RankModule } from '../../fabric/launch.ts'
 import type { Outcome, ToWorker } from './messages.ts'
 import { TaskServer } from './task-server.ts'
 
+const idleMs = 500
+
 /** A task worker on `mpi` or `hybrid`. It waits for the driver outside MPI, so it needs no processor time while it is idle. */
 export const rankModule: RankModule<{ readonly firstId: number; readonly threadsPerProcess: number; readonly isLocal: boolean }, void> = {
   *run(own) {
     thisWorker.place = { worker: own.placesOnHost[own.localRank]!, ofProcess: own.placesOnHost }
-    const server = new TaskServer(own.job.firstId + own.rank, 1 / own.job.threadsPerProcess, (message) =>
-      own.emit(own.job.isLocal || message.type !== 'results' ? message : { ...message, outcomes: message.outcomes.map(deflated) }),
-    )
+    const server = new TaskServer(own.job.firstId + own.rank, 1 / own.job.threadsPerProcess, (message) => {
+      tidying.refresh()
+      own.emit(own.job.isLocal || message.type !== 'results' ? message : { ...message, outcomes: message.outcomes.map(deflated) })
+    })
+    // An idle thread would keep its garbage, while the processes that train need the memory of its host.
+    const tidying = setTimeout(() => collectGarbage('all'), idleMs).unref()
     for (;;) {
       const messages = (yield own.ask(own.rank)) as readonly ToWorker[]
+      tidying.refresh()
       for (const message of messages) server.receive(message)
     }
   },
