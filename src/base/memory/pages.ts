@@ -13,6 +13,16 @@ function advise(array: ArrayBufferView, advice: number): void {
   madvise(address - (address % 4096), array.byteLength, advice)
 }
 
+/** glibc keeps freed arrays of up to 32 MiB for later. This returns their pages. */
+export function freeUnusedPages(): void {
+  if (process.platform !== 'linux' || !('load' in koffi)) return
+  try {
+    koffi.load(null).func('int malloc_trim(size_t kept)')(0)
+  } catch {
+    // musl lacks this function, and returns such pages by itself.
+  }
+}
+
 /** Frees the pages of a WebAssembly memory. They read as 0 afterwards. */
 export const freePages = (buffer: ArrayBufferLike): void => advise(new Uint8Array(buffer), advices.dontNeed)
 

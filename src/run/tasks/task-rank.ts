@@ -1,11 +1,19 @@
 import { deflateRawSync } from 'node:zlib'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
+import { freeUnusedPages } from '../../base/memory/pages.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
 import type { RankModule } from '../../fabric/launch.ts'
 import type { Outcome, ToWorker } from './messages.ts'
 import { TaskServer } from './task-server.ts'
 
-const idleMs = 500
+const idleMs = 200
+
+function tidy(): void {
+  collectGarbage('all')
+  // The first collection frees its arrays in the background, and the second waits for that.
+  collectGarbage('young')
+  freeUnusedPages()
+}
 
 /** A task worker on `mpi` or `hybrid`. It waits for the driver outside MPI, so it needs no processor time while it is idle. */
 export const rankModule: RankModule<{ readonly firstId: number; readonly threadsPerProcess: number; readonly isLocal: boolean }, void> = {
@@ -16,7 +24,7 @@ export const rankModule: RankModule<{ readonly firstId: number; readonly threads
       own.emit(own.job.isLocal || message.type !== 'results' ? message : { ...message, outcomes: message.outcomes.map(deflated) })
     })
     // An idle thread would keep its garbage, while the processes that train need the memory of its host.
-    const tidying = setTimeout(() => collectGarbage('all'), idleMs).unref()
+    const tidying = setTimeout(tidy, idleMs).unref()
     for (;;) {
       const messages = (yield own.ask(own.rank)) as readonly ToWorker[]
       tidying.refresh()
