@@ -45,6 +45,11 @@ describe('spoken words', () => {
     expect(notes.join()).toContain('y.wav')
   })
 
+  it('are served by a model that needs more than 8 kHz', slow, async () => {
+    await result(`run --data ${writeRecordings(at('clear'), 10, { rate: 16_000 })} --steps 1 --out @of-clear`)
+    expect(await (await server('of-clear'))(wav(tones('ab', 16_000), { rate: 16_000 }))).toMatchObject({ status: 200 })
+  })
+
   it('are served within a budget of sound for each request', async () => {
     const post = await server('of-words')
     const sixMinutes = Buffer.from(wav(Array(360 * 8000).fill(0), { rate: 8000, bits: 8 })).toString('base64')

@@ -108,6 +108,14 @@ it.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)])
 })
 
+it('asks the same if the targets count the rows of each query', async () => {
+  const counted = write('counted.csv', [
+    'query,match,y',
+    ...hits.map(({ query, match }, row) => `${query},${match},${1 + Math.floor(row / 40)}`),
+  ])
+  expect((await tutti('fit', counted, ...ridge, '--within', 'query', '--out', at('counted'))).stderr).toContain('may be a position')
+})
+
 it('asks whether a position is better if it is lower, and then puts it first', async () => {
   const places = write('places.csv', [
     'query,match,noise,position',

@@ -46,6 +46,7 @@ describe('a trained head', () => {
     classifier.replaceHead(1, 5).save(at('scorer.onnx'))
     const run = await tuned('scores', at('scorer.onnx'), ['0', '1'])
     expect(await outputsOf(run)).toEqual([expect.closeTo((await outputsOf(at('scorer.onnx')))[0]!, 4)])
+    expect(await json('evaluate', run, at('scores.csv'))).toMatchObject({ target: 'label', rows: 60, rocAuc: expect.any(Number) })
   })
 
   it('gives several labels if its settings say so', async () => {
@@ -77,7 +78,7 @@ describe('several labels in one cell', () => {
       ['any', 'grain'],
       ['any', 'grain', 'wheat'],
     ])
-    expect((await json('evaluate', run, table, '--target', 'topics')).f1).toBeGreaterThan(0.95)
+    expect((await json('evaluate', run, table)).f1).toBeGreaterThan(0.95)
   })
 
   it('are learned by a text model, whose export says so', async () => {
@@ -113,4 +114,13 @@ it('trains a new language model on a plain text, also after a resume', async () 
   await json('run', '--resume', at('plays'), '--steps', '150')
   const { predictions } = await json('predict', at('plays'), '--input', 'First, the', '--temperature', '0', '--tokens', '20')
   expect(predictions[0].text).toContain(' "owl":\nwho, who?\n\nThen, the fox')
+  expect((await json('evaluate', at('plays'), text, '--out', at('plays.html'))).perplexity).toBeLessThan(1.5)
+})
+
+it.each([
+  ['label', false, 'marked as bad'],
+  ['history', [['Hello', 'Hi']], 'earlier turns'],
+])('does not learn answers without their column %s', async (column, cell, message) => {
+  const table = write(`${column}.jsonl`, Array(10).fill(JSON.stringify({ prompt: 'cat', completion: 'a dog', [column]: cell })))
+  expect((await tutti('run', '--data', table, '--model', tinyEncoder('llama'), '--out', at(column))).stderr).toContain(message)
 })

@@ -282,3 +282,38 @@ describe('boxes', () => {
     expect(notes).toContain('left out, here 1')
   })
 })
+
+describe('exports of other tools', () => {
+  it("gives the boxes, polygons and masks of CVAT's own format, in its sets", async () => {
+    const shapes = `<box label="a &amp; b" xtl="1" ytl="2" xbr="5" ybr="8"/><polygon label="c" points="1,1;9,2;4,7"></polygon>
+      <mask label="c" rle="1, 2" left="3" top="4" width="2" height="2"/><tag label="day"/>`
+    const image = (subset: string) => `<image name="1.jpg" subset="${subset}" width="20" height="10">${shapes}</image>`
+    const labels = { 'annotations.xml': `<annotations>${image('Train')}${image('Test')}</annotations>` }
+    const { rows, examples, test, notes } = await open(folderWith('images/Train/1.jpg images/Test/1.jpg', labels))
+    expect([rows, test?.length]).toEqual([['images/Train/1.jpg undefined'], 1])
+    expect(examples[0].boxes!.map((box) => Object.values(box).join())).toEqual(['a & b,1,2,4,6', 'c,1,1,8,6', 'c,3,4,2,2'])
+    expect(notes).toContain('left out, here 2')
+  })
+
+  it('never takes the names of sets for classes', async () => {
+    await expect(open(folderWith('images/Train/1.jpg images/Test/1.jpg'))).rejects.toThrow('have no labels')
+  })
+
+  it("pairs Roboflow's masks, and counts those without an image", async () => {
+    const { rows, notes } = await open(folderWith('train/1.jpg train/1_mask.png train/2_mask.png'))
+    expect([rows, notes]).toEqual([['train/1.jpg train/1_mask.png'], expect.stringContaining('masks without an image')])
+  })
+
+  it.each([
+    ['a column for each class', 'filename, cat, dog\n1.wav, 1, 0\n2.wav, 0, 1\n'],
+    ['an empty last column', 'path,sentence,votes,segment\n1.wav,cat,1,\n2.wav,dog,2,\n'],
+  ])('finds the labels of a table with %s', async (_, text) => {
+    expect((await open(folderWith('1.wav 2.wav', { 'list.csv': text }), 'list.csv')).rows).toEqual(['1.wav cat', '2.wav dog'])
+  })
+
+  it('finds the classes of boxes in a column of any name', async () => {
+    const text = 'filename,cell_type,xmin,xmax,ymin,ymax\n1.jpg,WBC,1,5,1,5\n1.jpg,RBC,2,6,2,6\n'
+    const { examples } = await open(folderWith('1.jpg', { 'list.csv': text }), 'list.csv')
+    expect(examples[0].boxes!.map((box) => box.class)).toEqual(['WBC', 'RBC'])
+  })
+})

@@ -288,3 +288,11 @@ describe('large data', () => {
     expect(features.values.findIndex((days, row) => Math.round(days * 86_400) !== secondOf(row))).toBe(-1)
   })
 })
+
+it("reads DuckDB's intervals as days", async () => {
+  const bytes = unpack(
+    'eNqNkc9Kw0AQxmdjWAvSQg8TdiGHKE2IEkMjihV6qZSCt+ILhKSJuJg/kLaR9hF8Bo++hK/jkzjbKvboMjA7s7+Z74OdTx4jBNziNkBOF44c4BQAJkfwz/P2ecwoGT8lLRng4GCbfuDsF9Fr0ZDjGxDdbL14ydJ4uXjOywRNwB4KNIT5mqiVe0GYawi2cc/A4tKWgQc29iSC3BNIbeudUXidBxu1sBbQlLGj2GaHzKyZ98HGwtTSwtRGLPAPqn4f5N+89cUs7nUoUVfYe4+hqlZ50yZFnBZ1XcZPqqBadKu6KZNCbfPsso1A+FOip/dOmzdLVVdOexUOw8jx07UqMmeU3Y6i6Dq/G57LwAaggBMyMKc/+AYHPDoZ',
+  )
+  const { features } = await readFile(fileOf('waits.parquet', bytes), { target: 'y' })
+  expect([...features.values]).toEqual([1.5, 32, Number.NaN])
+})

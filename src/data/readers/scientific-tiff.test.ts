@@ -80,3 +80,19 @@ it('reads masks in their own type', async () => {
     [0, 1, -1],
   ])
 })
+
+it('keeps both bytes of signed colours', async () => {
+  const reds = [-100, -40, 155]
+  expect(
+    await seen(
+      tiff(
+        Int16Array,
+        reds.map((red) => [red, 0, 0]),
+      ),
+    ),
+  ).toEqual([0, 60, 255])
+})
+
+it('refuses an image of which several bands would be lost', async () => {
+  await expect(seen(tiff(Uint8Array, Array(3).fill([1, 2, 3, 4, 5])))).rejects.toThrow('5 bands')
+})

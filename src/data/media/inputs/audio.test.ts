@@ -95,3 +95,10 @@ it('has the power of the plain Fourier sums', () => {
   const expected = Array.from({ length: 17 }, (_, bin) => expect.closeTo(sum(Math.sin, bin) ** 2 + sum(Math.cos, bin) ** 2, 9))
   expect([...powerSpectrum(32)(frame)]).toEqual(expected)
 })
+
+it('keeps the sound of channels in opposite phase', () => {
+  const stereo = wav(tones('a'), { channels: 2 })
+  const left = readWav(stereo, 'x')!.samples
+  for (let at = stereo.length - 4 * left.length; at < stereo.length; at += 4) stereo.writeInt16LE(-stereo.readInt16LE(at), at + 2)
+  expect(readWav(stereo, 'x')!.samples).toEqual(left)
+})
