@@ -13,7 +13,7 @@ type View = Selection | { readonly kind: 'without zeros'; readonly scale: number
 
 /**
  * - `columns` keeps the listed columns.
- * - `hash` gives 10 bits that depend on all listed columns. They are few, because each split sends the count of each value.
+ * - `hash` gives a few bits that depend on all listed columns. So a list of all its values stays short.
  * - `lookup` replaces each code that is in the table, and multiplies it by the value of the other tensor.
  * - `rescale` subtracts one number from all values, and divides them by another.
  * - `standardise` normalises the rows, and rescales each column with its own numbers.
@@ -21,7 +21,7 @@ type View = Selection | { readonly kind: 'without zeros'; readonly scale: number
  */
 type Mapping =
   | { readonly kind: 'columns'; readonly columns: readonly number[] }
-  | { readonly kind: 'hash'; readonly columns: readonly number[] }
+  | { readonly kind: 'hash'; readonly columns: readonly number[]; readonly bits: number }
   | { readonly kind: 'lookup'; readonly table: readonly number[] }
   | { readonly kind: 'rescale'; readonly centre: number; readonly divisor: number }
   | ({ readonly kind: 'standardise'; readonly centres: readonly number[]; readonly divisors: readonly number[] } & Dataset['normalize'])
@@ -87,7 +87,7 @@ function mapRows(view: Mapping, block: Tensor, others: NumericArray | undefined,
     for (let at = 0, to = 0; at < values.length; at += width) for (let j = 0; j < columns.length; j++) into[to++] = values[at + columns[j]]
   } else if (view.kind === 'hash') {
     for (let at = 0, to = 0; at < values.length; at += width)
-      into[to++] = view.columns.reduce((hash, column) => scrambled(hash ^ keyOfNumber(values[at + column]), 1), 0) >>> 22
+      into[to++] = view.columns.reduce((hash, column) => scrambled(hash ^ keyOfNumber(values[at + column]), 1), 0) >>> (32 - view.bits)
   } else if (view.kind === 'lookup') {
     for (let at = 0; at < values.length; at++) into[at] = (view.table[values[at]] ?? values[at]) * (others ? others[at] : 1)
   } else if (view.kind === 'rescale') {

@@ -149,7 +149,7 @@ function wholeGroups(all: Dataset, rule: SplitRule, count: number, seed: number)
   const groups = groupsIn(all)
   // Each split would send the size of each of its groups. So the many groups that the checks find in a long table are drawn in bundles.
   const isBundled = rule.reason !== undefined && all.rows > mostUnbundledRows
-  const chosen = groupRows(all, isBundled ? mapped(groups, { kind: 'hash', columns: [0] }, groups) : groups, count, seed)
+  const chosen = groupRows(all, isBundled ? mapped(groups, { kind: 'hash', columns: [0], bits: 10 }, groups) : groups, count, seed)
   if (chosen) return chosen
   const what = rule.column === undefined ? `all rows of ${all.name} are equal` : `column ${rule.column} has only one value`
   throw new ConfigError(faultText(`split: ${what}`, 'at least 2 groups', 1, 'name another column'))

@@ -50,7 +50,7 @@ export function comparedColumns(data: Dataset): number[] {
 
 /** A key that copies of a row share. */
 export function copyKeys(data: Dataset, columns = comparedColumns(data)): Keys {
-  return mapped({ dtype: 'float64', shape: [data.rows] }, { kind: 'hash', columns }, data.features)
+  return mapped({ dtype: 'float64', shape: [data.rows] }, { kind: 'hash', columns, bits: 16 }, data.features)
 }
 
 /** A number that sorts periods which the readers keep as text, such as 2024-03, 2024-Q1 or 2024W07. NaN for any other text. */
