@@ -80,14 +80,20 @@ export function columnOf(tensor: Tensor, column: number): Tensor<'float64'> {
   return mapped({ dtype: 'float64', shape: [tensor.shape[0]] }, { kind: 'columns', columns: [column] }, tensor)
 }
 
+function hashRows(values: NumericArray, width: number, { columns, bits }: Mapping & { readonly kind: 'hash' }, into: NumericArray): void {
+  const hashes = new Int32Array(values.length / width)
+  for (const column of columns)
+    for (let row = 0; row < hashes.length; row++) hashes[row] = scrambled(hashes[row] ^ keyOfNumber(values[row * width + column]), 1)
+  for (let row = 0; row < hashes.length; row++) into[row] = hashes[row] >>> (32 - bits)
+}
+
 function mapRows(view: Mapping, block: Tensor, others: NumericArray | undefined, into: NumericArray): void {
   const [{ values }, width] = [block, rowLength(block)]
   if (view.kind === 'columns') {
     const { columns } = view
     for (let at = 0, to = 0; at < values.length; at += width) for (let j = 0; j < columns.length; j++) into[to++] = values[at + columns[j]]
   } else if (view.kind === 'hash') {
-    for (let at = 0, to = 0; at < values.length; at += width)
-      into[to++] = view.columns.reduce((hash, column) => scrambled(hash ^ keyOfNumber(values[at + column]), 1), 0) >>> (32 - view.bits)
+    hashRows(values, width, view, into)
   } else if (view.kind === 'lookup') {
     for (let at = 0; at < values.length; at++) into[at] = (view.table[values[at]] ?? values[at]) * (others ? others[at] : 1)
   } else if (view.kind === 'rescale') {

@@ -4,6 +4,10 @@ import { faultText } from '../../base/text/fault-text.ts'
 import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { daysOf } from '../../data/dates/date-text.ts'
 import { copiedRows } from '../../data/disk/blocks.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { makeDataset } from '../../data/make-dataset.ts'
+import { onlyKeep } from '../../data/splits/attach-workers.ts'
+import { keepSplits } from '../../data/splits/keep-splits.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { groupTensorOf } from '../../data/preprocessing/persons.ts'
 import { meaningOf, tableOf } from '../../data/preprocessing/table.ts'
@@ -50,7 +54,10 @@ export function comparedColumns(data: Dataset): number[] {
 
 /** A key that copies of a row share. */
 export function copyKeys(data: Dataset, columns = comparedColumns(data)): Keys {
-  return mapped({ dtype: 'float64', shape: [data.rows] }, { kind: 'hash', columns, bits: 16 }, data.features)
+  const keys = mapped({ dtype: 'float64', shape: [data.rows] }, { kind: 'hash', columns, bits: 16 }, data.features)
+  // About twenty passes read the keys, and each would hash the whole table again.
+  if (lazyOf(keys)) keepSplits(makeDataset({ name: data.name, features: keys }), onlyKeep, undefined)
+  return keys as Keys
 }
 
 /** A number that sorts periods which the readers keep as text, such as 2024-03, 2024-Q1 or 2024W07. NaN for any other text. */

@@ -42,7 +42,7 @@ function rowHashes(table: Table, columns: readonly string[]): Int32Array {
     const { words } = table.columns[at]
     const values = table.read(at, 0, table.rows)
     const known = words && wordHashes(words)
-    const bits = new Int32Array(Float32Array.from(values).buffer)
+    const bits = new Int32Array(new Float32Array(values).buffer)
     for (let row = 0; row < hashes.length; row++) {
       const value = values[row]
       if (known?.[value] === 0) known[value] = hashOfText(words![value].trim())
