@@ -54,7 +54,7 @@ export const results = {
   step: read('step', 'epyc-avx2'),
   streams: read('streams', 'epyc'),
   systems: read('systems', 'epyc-avx2'),
-  tables: read('tables', 'skylake'),
+  tables: read('tables', 'epyc-avx512'),
   translation: read('tables', 'translation-epyc-avx2'),
 }
 
