@@ -104,3 +104,19 @@ it('takes the names from the column that --nodes names', slow, async () => {
   await tutti('run', '--data', named, '--edges', edges, '--nodes', 'person', '--ignore', 'id', '--steps', '60', '--out', `${out}-named`)
   expect((await tutti('predict', `${out}-named`, named, '--keep', 'person')).stdout).toMatch(/^0,chess,.*\n1,golf,.*\n2,judo,/m)
 })
+
+it.each([
+  ['vectors', (node: number) => upTo(12).map((at) => Number(at === node % 3 || (at > 2 && (node >> (at - 3)) % 2 === 1)))],
+  ['numbers of words', (node: number) => [node % 3, ...upTo(9).flatMap((at) => ((node >> at) % 2 ? at + 3 : []))]],
+])('reads the features of PyTorch Geometric, as %s', slow, async (name, listOf) => {
+  const [table, strangers] = [join(folder, `${name}.txt`), join(folder, 'strangers.csv')]
+  writeFileSync(table, ['node_id\tfeature\tlabel', ...upTo(300).map((node) => `${node}\t${listOf(node)}\t${node % 3}`)].join('\n'))
+  writeFileSync(
+    strangers,
+    `from,to\n${upTo(600)
+      .map((at) => `${at % 300},${random.integer(300)}\n`)
+      .join('')}`,
+  )
+  const { stdout, stderr } = await tutti('run', '--data', table, '--edges', strangers, '--out', `${out}-${name}`, '--json')
+  expect(JSON.parse(stdout).score?.value, stderr).toBeGreaterThan(0.95)
+})

@@ -170,6 +170,8 @@ function findDelimiter(head: TextHead, newline: string, quote: string, headerRow
       .map(({ fields }) => fields)
     const fields = usualWidth(records)
     if (fields < 2 || (delimiter === ',' && best.isSteady && best.fields > 1 && areDecimal(commas()))) continue
+    // A header of tabs above lists such as `0,1,0`, as in the graphs of PyTorch Geometric.
+    if (delimiter === ',' && records[0].length !== fields && hasSteadyTabs(records)) continue
     const rows = records.slice(records.findIndex((record) => record.length === fields))
     const isSteady = rows.filter((row) => row.length === fields).length * 10 >= rows.length * 9
     // The file has a single column whose values contain the delimiter. A tab leaves them intact.
@@ -185,6 +187,11 @@ function findDelimiter(head: TextHead, newline: string, quote: string, headerRow
     if (order > 0) best = { delimiter, numbers, fields, isSteady }
   }
   return best.delimiter
+}
+
+function hasSteadyTabs(records: readonly (readonly string[])[]): boolean {
+  const counts = new Set(records.map((fields) => fields.join().split('\t').length))
+  return counts.size === 1 && !counts.has(1)
 }
 
 /**

@@ -12,6 +12,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { Graph } from '../../data/graphs/graph.ts'
 import { fewPerClass, type NodeFeatures, nodeFeatures, planFeatures } from '../../data/graphs/node-features.ts'
 import type { NodeValues } from '../../data/graphs/node-values.ts'
+import { listedFeatures } from '../../data/graphs/listed-features.ts'
 import { nodeName } from '../../data/graphs/read-nodes.ts'
 import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
@@ -170,10 +171,11 @@ function labelsOf(sets: readonly Dataset[], nodesOfSets: readonly number[][], nu
 /** The other columns of the table, after the automatic preprocessing. */
 function preparedColumns(sets: readonly Dataset[], place: number, rules: RowRules): Dataset[] {
   // An encoding of the target would carry the label of a node to its neighbours and back.
-  const tables =
+  const given =
     widthOf(sets[0]!) > 1
       ? sets.map((set) => changeDataset(withoutColumn(set, place), { target: undefined, classes: undefined, test: undefined }))
       : []
+  const tables = (given[0] && !rules.hasBasicNodeFeatures && listedFeatures(given)) || given
   const preparation = tables[0] && automaticPreparation(tables[0], 'scaled', undefined, null, rules).fit(tables[0])
   return tables.map((rows) => preparation!.transform(rows))
 }
