@@ -297,6 +297,7 @@ it('autofit', long, async () => {
     precision: { value: 'tf32', rejected: 'only to a GPU' },
     task: { value: 'links', rejected: /edges/ },
     within: { value: 'x0', rejected: /ranking/ },
+    better: { value: 'lower', rejected: /ranking/ },
     weight: { value: 'trust', rejected: 'weight: unknown column' },
     system: { value: 'bsp', rejected: 'no effect' },
   }

@@ -11,7 +11,7 @@ import { requireTarget, withTestPairs, withTestShare } from './table-workload.ts
 import type { OwnWorkload, WorkloadOptions } from './workload.ts'
 import { hasLabels, learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
 import { chooseHead, isFromPyTorch, scoresLabels, withClassNames } from './choose-head.ts'
-import { rowRulesOf } from '../../run/launch/same-rows.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 import { hasRounds, ownWorkload } from './own-workload.ts'
 
 /** Options of `runWorkload` for a model that is already trained. */
@@ -30,10 +30,10 @@ export function fineTuningWorkload(
   rows: Dataset,
   opened: TrainedModel,
   id: string,
-  options: FineTuning & { readonly findsNoAnswers?: boolean },
+  options: FineTuning & { readonly findsNoAnswers?: boolean; readonly rowRules?: RowRules },
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { seed = 1, adapt, freeze = [], until, train, system } = options
-  const { matchesHeads } = rowRulesOf(options.resume)
+  const { matchesHeads } = options.rowRules ?? usualRowRules
   const given = matchesHeads ? withClassNames(opened, rows) : opened
   const ofScore = matchesHeads && scoresLabels(given, rows) ? 'binary-cross-entropy' : undefined
   const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows) && !hasLabels(given.table.text!, rows)

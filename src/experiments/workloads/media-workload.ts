@@ -17,7 +17,7 @@ import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { maskLoss, objectives } from '../../nn/media/objectives.ts'
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
-import { rowRulesOf } from '../../run/launch/same-rows.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 import { startWorkers } from '../../run/launch/start-workers.ts'
 import { inUnitsOf } from '../../run/prepare/preprocess.ts'
 import { chooseHead } from './choose-head.ts'
@@ -36,6 +36,8 @@ const fewBytes = 2 ** 19
 export interface MediaOptions extends FineTuning, ModelChoice, Omit<Survey, 'workers'> {
   /** Whether the training rows are flipped and shifted (default: true). */
   readonly augment?: boolean | undefined
+  /** Those of a resumed run (default: the usual ones). */
+  readonly rowRules?: RowRules
 }
 
 /**
@@ -75,7 +77,7 @@ function workloadOf(data: Dataset, chosen: MediaModel, id: string, options: Medi
   if (adapt !== undefined) throw new ConfigError('run: adapters do not apply — expected a pretrained classifier (freeze the body instead)')
   const network = withFrozen(withHead(chosen, data, options), freeze)
   const { batchRows, epochs, flops, learningRates, weightDecay, warmupSteps } = defaults
-  const mayWeigh = chosen.target.kind === 'mask' && rowRulesOf(options.resume).weighsPixels
+  const mayWeigh = chosen.target.kind === 'mask' && (options.rowRules ?? usualRowRules).weighsPixels
   const shares = mayWeigh ? pixelShares(data, chosen.target.classes.length) : []
   const hasRare = shares.some((share) => share < defaults.rarePixels.share)
   const affordable = Math.floor((hasRare ? defaults.rarePixels.flops : flops) / (3 * network.model.flopsPerSample * data.rows))

@@ -28,8 +28,7 @@ import { hiddenUnitsOf, ownDefaults } from './own-defaults.ts'
 import { ownWorkload } from './own-workload.ts'
 import { requireTarget, withTestShare } from './table-workload.ts'
 import type { OwnWorkload, WorkloadOptions } from './workload.ts'
-import type { RowRules } from '../../data/row-rules.ts'
-import { rowRulesOf } from '../../run/launch/same-rows.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 
 const defaults = ownDefaults.nodes
 /** A row has the number of its node as float32. */
@@ -44,18 +43,19 @@ export function nodeColumnOf(names: readonly string[], asked: string | undefined
   throw new ConfigError(faultText('run: the table has no such column of nodes', `one of ${listed(names)}`, asked, 'check --nodes'))
 }
 
+interface NodeOptions extends WorkloadOptions {
+  readonly model: unknown
+  readonly nodes?: string | undefined
+  /** Those of a resumed run (default: the usual ones). */
+  readonly rowRules?: RowRules
+}
+
 /** @param edges - The result of `readEdges` @param id - The name in the record */
 export function nodeWorkload(
   table: Dataset,
   edges: Dataset,
   id: string,
-  {
-    seed = 1,
-    system,
-    resume,
-    model: layers,
-    nodes: asked,
-  }: WorkloadOptions & { readonly model: unknown; readonly nodes?: string | undefined },
+  { seed = 1, system, rowRules: rules = usualRowRules, model: layers, nodes: asked }: NodeOptions,
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
   const hidden = typeof layers === 'string' ? hiddenUnitsOf(layers) : undefined
   if (!hidden) throw new ConfigError(`run: the model does not apply to a graph — expected hidden layer sizes, such as ${defaults.model}`)
@@ -64,14 +64,13 @@ export function nodeWorkload(
   const column = nodeColumnOf(featureNames, asked)
   if (!classes || column === undefined)
     throw new ConfigError(`run: ${name} is no table of nodes — expected a header, a column of names, and a target with classes`)
-  if (!resume) requireKnownClasses(table)
+  if (!rules.isLenient) requireKnownClasses(table)
   const divided = withTestShare(table, seed)
   const sets = divided.test ? [divided, divided.test] : [divided]
   const { names, nodesOfSets } = numberNodes(sets, featureNames.indexOf(column), edges)
   const [labels, testLabels] = labelsOf(sets, nodesOfSets, names.length + 1)
   // The last node has no edges, and stands for all unknown ones.
   const graph = new Graph(names.length + 1, edges.features.values as Int32Array)
-  const rules = rowRulesOf(resume)
   const prepared = preparedColumns(sets, featureNames.indexOf(column), rules)
   const numKnown = labels!.filter((label) => label >= 0).length
   const plan = planFeatures(classes.length, prepared[0] ? widthOf(prepared[0]) : 0, numKnown, rules.hasBasicNodeFeatures)
