@@ -14,7 +14,7 @@ const limits = {
 type Work = keyof typeof limits
 
 export class RequestBudget {
-  /** Is aborted when nobody needs the answer any more. */
+  /** Is aborted when the client has disconnected. */
   readonly signal: AbortSignal | undefined
   readonly #spent = { seconds: 0, samples: 0, pixels: 0, frames: 0, tokens: 0 }
 

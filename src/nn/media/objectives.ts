@@ -32,7 +32,7 @@ const boxLoss: LossFunction = (output, grid) => {
   return add(sum(mul(mul(miss, miss), entropy), [1, 2, 3]), sum(mul(errors, weights), [1, 2, 3]))
 }
 
-/** With 0, rare classes are never found. With 1, all classes count equally, and the rare ones spread over their surroundings. */
+/** With 0, rare classes are never found. With 1, all classes count equally, and the model draws the rare ones too large. */
 const rarityPower = 0.6
 const leastShare = 1e-4
 

@@ -12,7 +12,8 @@ const tasks = {
 /** @throws {ConfigError} for an option that does not suit `task`, or a GPU without an encoder */
 export function requireTaskOptions(options: WorkflowOptions): void {
   const { task, within, estimator, split, metric } = options
-  if (options.better !== undefined && task !== 'ranking') throw new ConfigError('better: it applies to a ranking (add the task ranking)')
+  if (options.better !== undefined && task !== 'ranking')
+    throw new ConfigError('better: it applies only to a ranking (add --task ranking, or leave it out)')
   if (within !== undefined && task !== 'ranking') throw new ConfigError('within: it names the queries of a ranking (add the task ranking)')
   if (options.device === 'gpu' && options.embed === undefined)
     throw new ConfigError(
