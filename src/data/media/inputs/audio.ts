@@ -1,15 +1,13 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { faultAt } from '../../files/file-fault.ts'
-import type { RequestBudget } from '../../request-budget.ts'
 import { allExamples, evenSample, type Example } from '../collection.ts'
-import { contentOf, type MediaFile, withRow } from '../media-file.ts'
-import { ffmpeg } from './ffmpeg.ts'
+import { withRow } from '../media-file.ts'
 import type { AudioInput, InputKind } from './input-kind.ts'
 import { framesPerSecond, logMel } from './log-mel.ts'
 import { cutAtPauses, isSilent, loudestPart } from './loudness.ts'
 import { resample } from './resample.ts'
-import { readWav, type Sound } from './wav.ts'
+import { soundReader } from './sound-reader.ts'
 
 /** Models for speech use this rate. A new network takes a lower one if most recordings have that. */
 const usualRate = 16_000
@@ -18,15 +16,14 @@ const melBands = 40
 const mostSeconds = { text: 30, other: 10 }
 /** A recording that stays whole may be sped up by this factor. */
 const mostSpeed = 2
-/** A recording counts as long if it is this many times longer than the input of the model. */
-const longRecording = 20
 
 export const audio: InputKind<AudioInput> = {
   async choose(collection, askedRate) {
     const examples = allExamples(collection)
     const isWhole = collection.target === 'text'
+    const longest = isWhole ? mostSeconds.text : mostSeconds.other
     const [rates, lengths]: number[][] = [[], []]
-    const soundOf = soundReader()
+    const soundOf = soundReader(undefined, (rate) => 2 * longest * rate)
     for (const file of [...evenSample(examples, 32), ...(isWhole ? likelyLongest(examples) : [])]) {
       const { samples, rate } = await withRow(file, () => soundOf(file))
       rates.push(rate)
@@ -34,7 +31,7 @@ export const audio: InputKind<AudioInput> = {
     }
     // Every row is computed at the full length, so the few longest recordings are sped up a little.
     const usual = Math.max(...lengths.slice(0, 32))
-    const seconds = Math.min(Math.max(usual, Math.max(...lengths) / 1.5), isWhole ? mostSeconds.text : mostSeconds.other)
+    const seconds = Math.min(Math.max(usual, Math.max(...lengths) / 1.5), longest)
     const rate = askedRate ?? Math.min(usualRate, rates.sort((a, b) => a - b)[rates.length >> 1])
     return {
       kind: 'audio',
@@ -63,14 +60,12 @@ export const audio: InputKind<AudioInput> = {
       const [expected, got] = [most, samples.length].map((count) => `${(count / rate).toFixed(1)} s`)
       throw faultAt({ area: 'audio', path }, 'the recording is too long', `at most ${expected}`, got, 'cut it and its text into sentences')
     }
-    const soundOf = soundReader(budget)
+    // The part is chosen first, so that only the samples which the model hears are resampled.
+    const soundOf = soundReader(budget, fitting === 'loudest' ? (ofFile) => Math.ceil((room * ofFile) / rate) : undefined)
     return async (file) => {
       const sound = await soundOf(file)
       if (sound.rate < leastRate) throw tooFewSamples(file.path, sound.rate, leastRate)
-      // The part is chosen first, so that only the samples which the model hears are resampled.
-      const heard = Math.ceil((room * sound.rate) / rate)
-      const isCut = fitting === 'loudest' && sound.samples.length > longRecording * heard
-      const samples = resample(isCut ? { ...sound, samples: loudestPart(sound.samples, heard) } : sound, rate)
+      const samples = resample(sound, rate)
       return { parts: fitted(samples, file.path).map((part) => rowOf(part)), isSilent: () => isSilent(samples, rate) }
     }
   },
@@ -80,38 +75,6 @@ export const audio: InputKind<AudioInput> = {
 function tooFewSamples(path: string, rate: number, leastRate: number): ConfigError {
   const what = `audio: ${path} has a lower sample rate than the training recordings`
   return new ConfigError(faultText(what, `at least ${leastRate} Hz`, `${rate} Hz`, `train the model again with --sample-rate ${rate}`))
-}
-
-/** Returns the function that gives the sound of a file, or of its span. Consecutive spans of one recording share its samples. */
-function soundReader(budget?: RequestBudget): (file: MediaFile) => Promise<Sound> {
-  let last: { readonly path: string; readonly sound: Promise<Sound> } | undefined
-  return async (file) => {
-    const { path, span } = file
-    if (!span) return await wholeSound(file, budget)
-    if (last?.path !== path) last = { path, sound: wholeSound(file, budget) }
-    const { samples, rate } = await last.sound
-    const part = samples.subarray(Math.round(span.start * rate), span.end === undefined ? undefined : Math.round(span.end * rate))
-    if (part.length > 0) return { samples: part, rate }
-    const [expected, got] = [`a start before ${(samples.length / rate).toFixed(2)} s`, `${span.start} s`]
-    const fix = 'give the times in seconds, or ignore their columns if the files are cut already'
-    throw faultAt({ area: 'audio', path }, 'the part lies outside the recording', expected, got, fix)
-  }
-}
-
-async function wholeSound(file: MediaFile, budget: RequestBudget | undefined): Promise<Sound> {
-  const [content, path] = [await contentOf(file), file.path]
-  const place = { area: 'audio', path } as const
-  // A header may state a wrong length, so ffmpeg stops just beyond the budget.
-  const until = budget ? ['-t', String(budget.left('seconds') + 1), '-fs', String(4 * budget.left('samples') + 1024)] : []
-  async function asWav(): Promise<Uint8Array> {
-    const bytes = await ffmpeg(content, place, ['-map', '0:a:0', ...until, '-c:a', 'pcm_f32le', '-f', 'wav'], budget?.signal)
-    budget?.spend('samples', bytes.length / 4)
-    return bytes
-  }
-  const sound = content.length === 0 ? undefined : (readWav(content, path) ?? readWav(await asWav(), path))
-  if (sound) budget?.spend('seconds', sound.samples.length / sound.rate)
-  if (sound?.samples.length) return sound
-  throw faultAt(place, 'the recording is empty', 'samples', 'none', 'fetch it again, or remove it')
 }
 
 /** The largest files, and those with the longest texts. */

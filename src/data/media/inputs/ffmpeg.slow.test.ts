@@ -31,6 +31,25 @@ describe.skipIf(skipsWithout('ffmpeg', hasFfmpeg()))('ffmpeg', () => {
 
   it('gives the samples of a stereo WAV file', async () => expect(await samplesOf(flac())).toEqual(await samplesOf(stereo)))
 
+  it('finds the loudest part of a long recording, also between two pieces', async () => {
+    // A piece has 262.144 s of this sound.
+    const sound = 'aevalsrc=sin(2000*t)*if(between(t\\,262\\,262.5)\\,0.5+t/1000\\,0.01):s=16000:d=400'
+    const [packed, plain] = ['long.flac', 'long.wav'].map((name) => join(folder, name))
+    execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', sound, '-sample_fmt', 's16', packed, '-sample_fmt', 's16', plain])
+    const decode = audio.decoder({ kind: 'audio', rate: 16_000, length: 8000 }, 'loudest')
+    const [part] = (await decode({ path: packed })).parts
+    expect(part).toEqual((await decode({ path: plain })).parts[0])
+    expect(Math.hypot(...part) ** 2 / 8000).toBeCloseTo(0.762 ** 2 / 2, 2)
+  })
+
+  it('refuses a recording by the length in its header', async () => {
+    const path = join(folder, 'days.flac')
+    execFileSync('ffmpeg', [...'-v error -f lavfi -i anullsrc=r=16000:cl=mono:d=300'.split(' '), path])
+    const content = readFileSync(path)
+    content.writeUInt32BE(2 ** 31, 22)
+    await expect(samplesOf(content)).rejects.toThrow('the file is too long')
+  })
+
   it('gets a second try after it was killed', async () => {
     const content = flac()
     startWith(`mkdir '${folder}/killed' 2>/dev/null && kill -KILL $$`)

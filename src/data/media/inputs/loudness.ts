@@ -17,6 +17,12 @@ export function loudestPart(samples: Float32Array, length: number): Float32Array
   return samples.subarray(start, start + length)
 }
 
+export function energyOf(samples: Float32Array): number {
+  let energy = 0
+  for (let at = 0; at < samples.length; at++) energy += samples[at] * samples[at]
+  return energy
+}
+
 /** Speech at a low gain still has twice this root mean square in its loudest moment. */
 const faintLevel = 0.002
 
@@ -24,7 +30,7 @@ const faintLevel = 0.002
 export function isSilent(samples: Float32Array, rate: number): boolean {
   const moment = Math.ceil(rate / 40)
   if (samples.length < moment) return true
-  return loudestPart(samples, moment).reduce((sum, sample) => sum + sample ** 2, 0) < moment * faintLevel ** 2
+  return energyOf(loudestPart(samples, moment)) < moment * faintLevel ** 2
 }
 
 /** Each part ends in the quietest tenth of a second of its second half. Silence between the parts is left out. */

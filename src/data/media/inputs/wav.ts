@@ -3,6 +3,7 @@
  * The library audio-decode finds no samples after a tag of odd length, accepts a truncated file, and adds 6 MB to an installation.
  */
 import { faultAt } from '../../files/file-fault.ts'
+import { energyOf } from './loudness.ts'
 
 /** One channel, with samples from −1 to 1. `rate` is in samples per second. */
 export interface Sound {
@@ -35,11 +36,28 @@ const rates = { least: 1000, most: 768_000 }
  * @throws {DataError} if the file is damaged
  */
 export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
+  const layout = wavLayout(bytes, path)
+  if (!layout) return undefined
+  const samples = mixed(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), layout)
+  if (layout.sampleBytes >= 4 && !Number.isFinite(energyOf(samples))) throw damaged(path, 'finite samples', 'NaN or infinity')
+  return { samples, rate: layout.rate }
+}
+
+interface Layout extends Format {
+  readonly headerBytes: number
+  /** The bytes of one sample in all channels. */
+  readonly frameBytes: number
+  readonly frames: number
+}
+
+const damaged = (path: string, expected: string, got: string): Error =>
+  faultAt({ area: 'audio', path }, 'the recording is damaged', expected, got, 'fetch it again, or remove it')
+
+/** Reads only the header. */
+export function wavLayout(bytes: Uint8Array, path: string): Layout | undefined {
   const textAt = (at: number): string => String.fromCharCode(...bytes.subarray(at, at + 4))
   if (textAt(0) === 'RIFX' && bytes[35] === 24) throw rareEncoding(path)
   if (textAt(0) !== 'RIFF' || textAt(8) !== 'WAVE') return undefined
-  const damaged = (expected: string, got: string) =>
-    faultAt({ area: 'audio', path }, 'the recording is damaged', expected, got, 'fetch it again, or remove it')
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let format: Format | undefined
   for (let start = 20; start <= bytes.length;) {
@@ -51,15 +69,14 @@ export function readWav(bytes: Uint8Array, path: string): Sound | undefined {
     if (name === 'data') {
       if (!format) return undefined
       const { rate } = format
-      if (rate < rates.least || rate > rates.most) throw damaged(`${rates.least} to ${rates.most} samples per second`, String(rate))
-      if (size < unknownSize && size > left + sparedBytes) throw damaged(`${size} bytes of samples`, String(left))
-      const samples = mixed(view, start, Math.min(size || left, left), format)
-      if (format.sampleBytes >= 4 && !samples.every(Number.isFinite)) throw damaged('finite samples', 'NaN or infinity')
-      return { samples, rate }
+      if (rate < rates.least || rate > rates.most) throw damaged(path, `${rates.least} to ${rates.most} samples per second`, String(rate))
+      if (size < unknownSize && size > left + sparedBytes) throw damaged(path, `${size} bytes of samples`, String(left))
+      const frameBytes = format.channels * format.sampleBytes
+      return { ...format, headerBytes: start, frameBytes, frames: Math.floor(Math.min(size || left, left) / frameBytes) }
     }
     start += 8 + size + (size % 2)
   }
-  throw damaged('samples after the header', 'none')
+  throw damaged(path, 'samples after the header', 'none')
 }
 
 /** ffmpeg gives wrong samples for NMS ADPCM and G.721, and for 24 bits with the highest byte first. */
@@ -87,8 +104,11 @@ function formatAt(view: DataView, start: number, size: number): Format | undefin
 /** The mean of channels in opposite phase keeps less than this share of their energy. */
 const leastEnergy = 0.05
 
-function mixed(view: DataView, start: number, size: number, { channels, sampleBytes, read }: Format): Float32Array {
-  const samples = new Float32Array(Math.floor(size / (channels * sampleBytes)))
+function mixed(view: DataView, { headerBytes: start, frames, channels, sampleBytes, read }: Layout): Float32Array {
+  // ffmpeg gives such samples for most recordings of speech.
+  const first = view.byteOffset + start
+  if (channels === 1 && read === encodings['3:4']) return new Float32Array(view.buffer.slice(first, first + 4 * frames))
+  const samples = new Float32Array(frames)
   const energies = new Float64Array(channels)
   let energy = 0
   for (let i = 0, at = start; i < samples.length; i++) {
@@ -103,6 +123,6 @@ function mixed(view: DataView, start: number, size: number, { channels, sampleBy
   }
   const most = energies.reduce((a, b) => Math.max(a, b))
   if (!(energy < leastEnergy * most)) return samples
-  const first = start + energies.indexOf(most) * sampleBytes
-  return samples.map((_, i) => read(view, first + i * channels * sampleBytes))
+  const loudest = start + energies.indexOf(most) * sampleBytes
+  return samples.map((_, i) => read(view, loudest + i * channels * sampleBytes))
 }
