@@ -286,13 +286,13 @@ describe('boxes', () => {
 describe('exports of other tools', () => {
   it("gives the boxes, polygons and masks of CVAT's own format, in its sets", async () => {
     const shapes = `<box label="a &amp; b" xtl="1" ytl="2" xbr="5" ybr="8"/><polygon label="c" points="1,1;9,2;4,7"></polygon>
-      <mask label="c" rle="1, 2" left="3" top="4" width="2" height="2"/><tag label="day"/>`
+      <mask label="c" rle="1, 2" left="3" top="4" width="2" height="2"/><ellipse label="c" cx="5" cy="5" rx="2" ry="1"/><tag label="day"/>`
     const image = (subset: string) => `<image name="1.jpg" subset="${subset}" width="20" height="10">${shapes}</image>`
     const labels = { 'annotations.xml': `<annotations>${image('Train')}${image('Test')}</annotations>` }
     const { rows, examples, test, notes } = await open(folderWith('images/Train/1.jpg images/Test/1.jpg', labels))
     expect([rows, test?.length]).toEqual([['images/Train/1.jpg undefined'], 1])
-    expect(examples[0].boxes!.map((box) => Object.values(box).join())).toEqual(['a & b,1,2,4,6', 'c,1,1,8,6', 'c,3,4,2,2'])
-    expect(notes).toContain('left out, here 2')
+    expect(examples[0].boxes!.map((box) => Object.values(box).join())).toEqual(['a & b,1,2,4,6', 'c,1,1,8,6', 'c,3,4,2,2', 'c,3,4,4,2'])
+    expect(notes).toContain('does not learn day')
   })
 
   it('never takes the names of sets for classes', async () => {
@@ -301,7 +301,27 @@ describe('exports of other tools', () => {
 
   it("pairs Roboflow's masks, and counts those without an image", async () => {
     const { rows, notes } = await open(folderWith('train/1.jpg train/1_mask.png train/2_mask.png'))
-    expect([rows, notes]).toEqual([['train/1.jpg train/1_mask.png'], expect.stringContaining('masks without an image')])
+    expect([rows, notes]).toEqual([['train/1.jpg train/1_mask.png'], expect.stringContaining('labels without an image')])
+  })
+
+  it('stops if the names of many labels and images do not match', async () => {
+    const labels = Object.fromEntries(['1', 'frame2', 'frame3'].map((name) => [`labels/${name}.txt`, '0 0.5 0.5 0.1 0.1']))
+    await expect(open(folderWith('images/1.jpg images/2.jpg images/3.jpg', labels))).rejects.toThrow('many labels have no image')
+  })
+
+  it('reads the folder of Common Voice by its tables of sets', async () => {
+    const table = (clip: string) => `client_id\tpath\tsentence\tsegment\nanna\t${clip}.mp3\tsay ${clip}\t\n`
+    const tables = Object.fromEntries(
+      Object.entries({ train: '1', dev: '2', test: '3', validated: '1' }).map(([set, clip]) => [`${set}.tsv`, table(clip)]),
+    )
+    const { rows, test, target } = await open(folderWith('clips/1.mp3 clips/2.mp3 clips/3.mp3', tables))
+    expect([rows, test?.map(({ label }) => label), target]).toEqual([['clips/1.mp3 say 1'], ['say 3'], 'text'])
+  })
+
+  it('stops if CVAT has a class as boxes and as points', async () => {
+    const shapes = '<box label="a" xtl="1" ytl="2" xbr="5" ybr="8"/><points label="a" points="1,1"/>'
+    const labels = { 'annotations.xml': `<annotations><image name="1.jpg">${shapes}</image></annotations>` }
+    await expect(open(folderWith('images/1.jpg', labels))).rejects.toThrow('objects without an area')
   })
 
   it.each([

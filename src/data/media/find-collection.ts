@@ -88,7 +88,7 @@ function joined(folder: string, lists: readonly string[], options: SourceOptions
 
 /** Tables such as `train.csv` and `test.csv` say which files belong to which set. */
 async function findTablesOfSets(folder: string, files: readonly string[], options: SourceOptions): Promise<ReadSource | undefined> {
-  const tables = files.filter((file) => /^\w+\.csv$/.test(file) && setOfFolder(withoutEnding(file)))
+  const tables = files.filter((file) => /^\w+\.[ct]sv$/.test(file) && setOfFolder(withoutEnding(file)))
   for (const table of tables) if (!(await findPathTable(join(folder, table), options, false))) return undefined
   return tables.length > 1 ? joined(folder, tables, options) : undefined
 }
@@ -106,6 +106,10 @@ async function findInFolder(folder: string, options: SourceOptions, isRequired: 
   const tables = files.filter(isMetadata)
   if (tables.length > 0 && (await findPathTable(join(folder, tables[0]), options, false))) return joined(folder, tables, options)
   if (ofClasses) return ofClasses
+  // Common Voice has such tables beside one folder with all recordings.
+  const hasOneFolder = new Set(files.filter(inputNameOf).map(dirname)).size === 1
+  const ofSets = input !== 'image' && hasOneFolder && (await findTablesOfSets(folder, files, options))
+  if (ofSets) return ofSets
   return input !== 'image' || isRequired ? classFolders(folder, files, input, options) : undefined
 }
 

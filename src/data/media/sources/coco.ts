@@ -8,7 +8,7 @@ import { markedEncoding } from '../../files/text-bytes.ts'
 import { mostTextBytes } from '../../files/whole-limit.ts'
 import type { Box } from '../../metrics/box-precision.ts'
 import type { Collection, Example } from '../collection.ts'
-import { headOf, isFile, joinLists, pathRule, type ReadSource, type SourceOptions } from './source.ts'
+import { accountForStrays, headOf, isFile, joinLists, pathRule, type ReadSource, type SourceOptions } from './source.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -57,9 +57,11 @@ export async function readCoco(path: string, note: SourceOptions['note']): Promi
     const box = { class: names.get(String(category)) ?? String(category), ...place }
     boxesOf.get(String(image))?.push(isCrowd(annotation) ? { ...box, isCrowd: true } : box)
   }
-  const strays = annotations.filter(({ image_id: image }) => !boxesOf.has(String(image))).length
-  if (strays > 0) note(`${name}: boxes of images that it does not list are left out, here ${strays}`)
   const files = images.map(({ file_name: file }) => file as string)
+  const unknown = new Set(annotations.map(({ image_id: image }) => String(image))).difference(boxesOf)
+  const strays = [...unknown].map((id) => `image_id ${id} in ${name}`)
+  const bare = files.filter((_, at) => boxesOf.get(String(images[at]['id']))!.length === 0)
+  accountForStrays(strays, bare, images.length, note)
   const localPath = pathRule(path, files)
   const examples = images.map(({ id, width, height }, at): Example => {
     const frame = { width: Number(width), height: Number(height) }

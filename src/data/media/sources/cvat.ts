@@ -1,5 +1,6 @@
 /** Boxes in CVAT's own format: one file `annotations.xml` beside the folder `images`. */
 import { basename, join } from 'node:path'
+import { listed } from '../../../base/text/fault-text.ts'
 import { asFileFault, excerpt, faultAt } from '../../files/file-fault.ts'
 import { elements, xmlAttribute } from '../../files/xml.ts'
 import type { Box } from '../../metrics/box-precision.ts'
@@ -18,6 +19,15 @@ const shapes: Readonly<Record<string, (attribute: Attribute) => number[]>> = {
     const [left, top, width, height] = ['left', 'top', 'width', 'height'].map((name) => Number(attribute(name)))
     return [left, top, left + width, top + height]
   },
+  ellipse(attribute) {
+    const [x, y, across, down] = ['cx', 'cy', 'rx', 'ry'].map((name) => Number(attribute(name)))
+    return [x - across, y - down, x + across, y + down]
+  },
+  cuboid: (attribute) =>
+    ['tl1', 'bl1', 'tr1', 'br1', 'tl2', 'bl2', 'tr2', 'br2'].flatMap((corner) => [
+      Number(attribute(`x${corner}`)),
+      Number(attribute(`y${corner}`)),
+    ]),
 }
 
 /** @param files - Relative to the folder */
@@ -41,13 +51,27 @@ export function findCvatFolder(folder: string, files: readonly string[], { note 
       const rows = elements(text, 'image').map(rowOf)
       if (rows.length === 0)
         throw faultAt({ area: 'cvat', path }, 'there are no images', 'CVAT for images', 'another format', 'export it again')
-      const others = text.match(/<(polyline|points|ellipse|cuboid|skeleton|tag) label=/g)?.length ?? 0
-      if (others > 0) note(`${labelFile}: labels that are no boxes, polygons or masks are left out, here ${others}`)
+      const classes = new Set(rows.flatMap(([, { boxes }]) => boxes.map((box) => box.class)))
+      accountForOtherShapes(text, classes, path, note)
       return { name: basename(folder), input: 'image', target: 'boxes', ...inSets(rows, note) }
     } catch (error) {
       throw asFileFault(error, { area: 'cvat', path }, 'the file cannot be read', 'complete XML', 'export it again')
     }
   }
+}
+
+/** Lines, points and tags belong to other tasks. @throws {DataError} if they mark objects of a class of boxes, which would be background */
+function accountForOtherShapes(text: string, classes: ReadonlySet<string>, path: string, note: SourceOptions['note']): void {
+  const others = Array.from(text.matchAll(/<(polyline|points|skeleton|tag) (label=[^>]*)>/g), ([, shape, attributes]) => ({
+    shape,
+    label: xmlAttribute(attributes, 'label') ?? '',
+  }))
+  const mixed = others.find(({ shape, label }) => classes.size === 0 || (shape !== 'tag' && classes.has(label)))
+  const place = { area: 'cvat', path } as const
+  if (mixed)
+    throw faultAt(place, `${excerpt(mixed.label)} has objects without an area`, 'boxes or polygons', mixed.shape, 'draw them again')
+  const labels = [...new Set(others.map(({ label }) => label))]
+  if (labels.length > 0) note(`${labelFile}: lines, points and tags are no boxes, so the model does not learn ${listed(labels)}`)
 }
 
 function boxesIn(image: string, path: string): Box[] {

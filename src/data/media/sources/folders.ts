@@ -5,7 +5,17 @@ import { faultText } from '../../../base/text/fault-text.ts'
 import { imageFile } from '../../files/part-files.ts'
 import { type Collection, fileNouns, type InputName, inputNameOf } from '../collection.ts'
 import { listedSets } from './image-sets.ts'
-import { inSets, partsOfPath, type ReadSource, type SetName, setOfFile, setOfFolder, type SourceOptions, withoutEnding } from './source.ts'
+import {
+  accountForStrays,
+  inSets,
+  partsOfPath,
+  type ReadSource,
+  type SetName,
+  setOfFile,
+  setOfFolder,
+  type SourceOptions,
+  withoutEnding,
+} from './source.ts'
 
 const imageFolder = /^(?:(\w+)[_-])?(?:(?:jpeg)?images?|imgs?|img_dir|photos)$/i
 /** If a collection has several of these, the first one has the classes of the pixels. */
@@ -66,7 +76,12 @@ function pairedFiles(folder: string, files: readonly string[], { images, masks }
   note(`each image has its mask, as ${paired[0][1]} has ${masks.get(paired[0][0])}`)
   if (single.length > 0) note(`images without a mask, such as ${single[0][1]}, are left out, here ${single.length}`)
   const strays = [...new Set(masks.keys()).difference(new Set(images.map(([key]) => key)))]
-  if (strays.length > 0) note(`masks without an image, such as ${masks.get(strays[0])}, are left out, here ${strays.length}`)
+  accountForStrays(
+    strays.map((key) => masks.get(key)!),
+    single.map(([, file]) => file),
+    images.length,
+    note,
+  )
   const setOf = listedSets(folder, files, 'Segmentation', note)
   const rows = paired.map(
     ([key, file]) => [setOf(file) ?? setOfFile(key), { path: join(folder, file), mask: { path: join(folder, masks.get(key)!) } }] as const,

@@ -6,7 +6,8 @@ import type { CellOptions } from '../../tables/cell-blocks.ts'
 import { type Collection, evenSample, type Example, type InputName, type TargetName } from '../collection.ts'
 import { readHead } from '../../files/byte-stream.ts'
 import { markedEncoding } from '../../files/text-bytes.ts'
-import { listed } from '../../../base/text/fault-text.ts'
+import { DataError } from '../../../base/errors.ts'
+import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { faultAt, openFault } from '../../files/file-fault.ts'
 
 /** How to read boxes and masks, where the files leave a choice. */
@@ -164,3 +165,20 @@ export const linesIn = (path: string): string[] =>
   textIn(path)
     .split(/\r\n?|\n/)
     .map((line) => line.trim())
+
+/** Public datasets have a few such pairs. */
+const mostUnmatched = 0.05
+
+/**
+ * Labels whose image is gone teach nothing, so they are left out. But if as many images lack labels, the names do not match.
+ * @param strays - The names of the labels without an image
+ * @param bare - The names of the images without labels
+ * @throws {DataError} if both are more than a few
+ */
+export function accountForStrays(strays: readonly string[], bare: readonly string[], images: number, note: SourceOptions['note']): void {
+  if (strays.length === 0) return
+  if (Math.min(strays.length, bare.length) <= Math.max(1, mostUnmatched * images))
+    return note(`labels without an image are left out, here ${strays.length}, such as ${strays[0]}`)
+  const got = `${strays.length} such as ${strays[0]}, and ${bare.length} images without labels, such as ${bare[0]}`
+  throw new DataError(faultText('data: many labels have no image', 'matching names', got, 'correct the names, or remove these labels'))
+}

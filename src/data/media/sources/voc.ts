@@ -7,7 +7,7 @@ import type { Box } from '../../metrics/box-precision.ts'
 import { evenSample, type Example } from '../collection.ts'
 import { boundsOf } from './coco.ts'
 import { listedSets } from './image-sets.ts'
-import { inSets, type ReadSource, setOfFile, type SourceOptions, textIn, withoutEnding } from './source.ts'
+import { accountForStrays, inSets, type ReadSource, setOfFile, type SourceOptions, textIn, withoutEnding } from './source.ts'
 
 /** The names of the images may repeat in several sets or folders. So a file beside the image comes first, and then one of its set. */
 const keysOf = (file: string): string[] => [withoutEnding(file), `${setOfFile(file)}:${withoutEnding(basename(file))}`]
@@ -28,7 +28,8 @@ export function findVocFolder(folder: string, files: readonly string[], { note }
     if (pairs.length < images.length) note(`images without an XML file of their own are left out, here ${images.length - pairs.length}`)
     const used = new Set(pairs.map(({ labels }) => labels))
     const strays = files.filter((file) => /\.xml$/i.test(file) && !used.has(join(folder, file)))
-    if (strays.length > 0) note(`XML files without an image, such as ${strays[0]}, are left out, here ${strays.length}`)
+    const bare = new Set(images).difference(new Set(pairs.map(({ image }) => image)))
+    accountForStrays(strays, [...bare], images.length, note)
     const setOf = listedSets(folder, files, 'Main', note)
     const rows = pairs.map(({ image, labels }) => {
       const set = setOf(image) ?? setOfFile(image)

@@ -9,6 +9,7 @@ import { imageFormats } from '../../readers/image-file.ts'
 import { type Collection, evenSample, type Example } from '../collection.ts'
 import { boundsOf } from './coco.ts'
 import {
+  accountForStrays,
   inSets,
   isFile,
   linesIn,
@@ -125,9 +126,9 @@ function collectionOf(name: string, images: Images, form: Form, { note }: Source
   const labelFiles = images.map(([, path]) => labelFileOf(path))
   const folders = new Map(images.flatMap(([, path], at) => (labelFiles[at] ? [[dirname(path), dirname(labelFiles[at])] as const] : [])))
   const strays = [...folders].flatMap(([ofImages, ofLabels]) => labelsWithoutImage(ofImages, ofLabels))
-  if (strays.length > 0) note(`files of labels without an image are left out, here ${strays.length}, such as ${strays[0]}`)
-  const unlabelled = labelFiles.filter((file) => file === undefined).length
-  if (unlabelled > 0) note(`images without a file of labels count as having no objects, here ${unlabelled}`)
+  const bare = images.flatMap(([, path], at) => (labelFiles[at] ? [] : path))
+  accountForStrays(strays, bare, images.length, note)
+  if (bare.length > 0) note(`images without a file of labels count as having no objects, here ${bare.length}`)
   const lines = labelFiles.map((file) => (file === undefined ? [] : labelLines(file)))
   const long = lines.flat().filter(isLong)
   const hasKeyPoints = form.hasKeyPoints || areKeyPoints(long)
