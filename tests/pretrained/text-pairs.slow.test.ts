@@ -80,7 +80,11 @@ describe('a language model', () => {
 
   it('learns all of a few repeated rows', async () => {
     const rows = ['cat', 'dog', 'sun', 'sea'].map((word) => ({ prompt: `${word}\n`, completion: word[2] }))
-    const out = await run('few', write('few.jsonl', repeated(rows)), '--model', tiny('llama'))
+    const out = join(root, 'few')
+    const flags = ['--model', tiny('llama'), '--steps', '120', '--learning-rate', '0.02', '--out', out]
+    const { stdout, stderr } = await tutti('run', '--data', write('few.jsonl', repeated(rows)), ...flags)
+    expect(stdout + stderr).toContain('gets no score')
+    expect(stdout + stderr).not.toMatch(/perplexity/i)
     expect(textsOf(await json('predict', out, write('asked.jsonl', rows)))).toEqual(['t', 'g', 'n', 'a'])
   })
 

@@ -9,7 +9,7 @@ import { chooseObjective } from './choose-objective.ts'
 import { ownDefaults } from './own-defaults.ts'
 import { requireTarget, withTestPairs, withTestShare } from './table-workload.ts'
 import type { OwnWorkload, WorkloadOptions } from './workload.ts'
-import { hasLabels, learnsAnswers } from '../../nn/pretrained/chat/find-examples.ts'
+import { writesTarget } from '../../nn/pretrained/chat/find-examples.ts'
 import { chooseHead, isFromPyTorch, scoresLabels, withClassNames } from './choose-head.ts'
 import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 import { hasRounds, ownWorkload } from './own-workload.ts'
@@ -24,23 +24,25 @@ export interface FineTuning extends WorkloadOptions {
 
 /**
  * A language model learns the answers of the rows, unless `findsNoAnswers` is set. Without them and a target, it learns to continue the texts.
+ * With `learnsAll`, no row is held out.
  * @param id - The name in the record
  */
 export function fineTuningWorkload(
   rows: Dataset,
   opened: TrainedModel,
   id: string,
-  options: FineTuning & { readonly findsNoAnswers?: boolean; readonly rowRules?: RowRules },
+  options: FineTuning & { readonly findsNoAnswers?: boolean; readonly learnsAll?: boolean; readonly rowRules?: RowRules },
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { seed = 1, adapt, freeze = [], until, train, system } = options
   const { matchesHeads } = options.rowRules ?? usualRowRules
   const given = matchesHeads ? withClassNames(opened, rows) : opened
   const ofScore = matchesHeads && scoresLabels(given, rows) ? 'binary-cross-entropy' : undefined
-  const hasAnswers = !options.findsNoAnswers && learnsAnswers(given, rows) && !hasLabels(given.table.text!, rows)
+  const hasAnswers = !options.findsNoAnswers && writesTarget(given, rows)
   const continuesTexts = hasAnswers || (rows.target === undefined && predictsTokens(given.model))
   const objective = chooseObjective(given, rows, train?.loss ?? (continuesTexts ? 'cross-entropy' : ofScore))
   if (!continuesTexts && objective.loss !== 'model') requireTarget(rows)
-  const data = hasAnswers ? withTestPairs(rows, ownDefaults.fineTuning.testPairs, seed) : withTestShare(rows, seed)
+  const withTest = () => (hasAnswers ? withTestPairs(rows, ownDefaults.fineTuning.testPairs, seed) : withTestShare(rows, seed))
+  const data = options.learnsAll ? rows : withTest()
   const headed = continuesTexts ? given : chooseHead(given, data, { loss: objective.loss, isAsked: train?.loss !== undefined, seed })
   // The statistics of a few small batches are far worse than those that a batch norm has learned.
   const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))

@@ -24,9 +24,9 @@ export function translatorWorkload(
   rows: Dataset,
   columns: ExampleColumns,
   id: string,
-  { seed = 1, system, maxTokens }: WorkloadOptions & { readonly maxTokens?: number | undefined },
+  { seed = 1, system, maxTokens, learnsAll }: WorkloadOptions & { readonly maxTokens?: number | undefined; readonly learnsAll?: boolean },
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
-  const data = withTestPairs(rows, defaults.testRows, seed)
+  const data = learnsAll ? rows : withTestPairs(rows, defaults.testRows, seed)
   const examples = examplesOf(data, columns)
   const [prompts, answers] = [examples.map(({ prompt }) => prompt), examples.map(({ answer = '' }) => answer)]
   const [source, target] = [languageOf(prompts, maxTokens), languageOf(answers, maxTokens)]

@@ -77,13 +77,15 @@ async function rowsOf({ data }: Material, options: RecipeOptions, mostTestRows?:
 /** With fewer different texts, holding out one with its copies would give no score, and lose much of what the model must learn. */
 const fewestTexts = 10
 
-/** Like {@link rowsOf}, for a model that writes text. */
-function textRowsOf(material: Material, options: RecipeOptions, mostTestRows: number) {
-  const { categories, featureNames = [], name } = material.data as Dataset
+/** Like {@link rowsOf}, for a model that writes text. The result has no rule if no row is held out. */
+async function textRowsOf(material: Material, options: RecipeOptions, mostTestRows: number) {
+  const data = material.data as Dataset
+  const { categories, featureNames = [] } = data
   const hasFew = featureNames.every((_, at) => (categories?.[at]?.length ?? fewestTexts) < fewestTexts) && categories !== undefined
-  if (!hasFew || options.split !== undefined) return rowsOf(material, options, mostTestRows)
-  options.note(`${name} repeats a few texts, so the model learns all of them, and its score says nothing about new ones`)
-  return rowsOf(material, { ...options, rowRules: { ...usualRowRules, choosesSplit: false } })
+  const isChosen = options.split === undefined && !data.test && options.rowRules?.choosesSplit !== false
+  if (!hasFew || !isChosen) return await rowsOf(material, options, mostTestRows)
+  options.note(`${data.name} has too few different texts to hold some out, so the model learns all of them, and gets no score`)
+  return { rows: data, rule: undefined }
 }
 
 /** Lets the workload compare its network with a baseline. */
@@ -121,7 +123,8 @@ const fineTuning: Task = {
     const { rows, rule } = await (generates(given)
       ? textRowsOf(material, options, ownDefaults.fineTuning.testPairs)
       : rowsOf(material, options))
-    return judged(fineTuningWorkload(rows, given, options.id, options), rule)
+    const recipe = fineTuningWorkload(rows, given, options.id, { ...options, learnsAll: !rule })
+    return rule ? judged(recipe, rule) : recipe
   },
 }
 
@@ -129,8 +132,9 @@ const translation: Task = {
   accepts: ({ model }) => model === ownDefaults.translator.name,
   async recipe(material, options) {
     const { pairColumns, translatorWorkload } = await import('../../experiments/workloads/translator.ts')
-    const { rows } = await textRowsOf(material, options, ownDefaults.translator.testRows)
-    return translatorWorkload(rows, material.pairs ?? pairColumns(material.data as Dataset), options.id, options)
+    const { rows, rule } = await textRowsOf(material, options, ownDefaults.translator.testRows)
+    const columns = material.pairs ?? pairColumns(material.data as Dataset)
+    return translatorWorkload(rows, columns, options.id, { ...options, learnsAll: !rule })
   },
 }
 
@@ -161,15 +165,15 @@ const table: Task = {
 const tasks = [media, nodes, fineTuning, translation, runningText, table]
 
 /** The first task that accepts the material wins. */
-export function recipeFor(material: Material, options: RecipeOptions): Promise<Recipe> {
+export async function recipeFor(material: Material, options: RecipeOptions): Promise<Recipe> {
   const task = tasks.find((each) => each.accepts(material))!
-  return task.recipe(task === table || task === fineTuning ? withListsSplit(material, options) : material, options)
+  return await task.recipe(task === table || task === fineTuning ? await withListsSplit(material, options) : material, options)
 }
 
-function withListsSplit(material: Material, { rowRules = usualRowRules, note, findsNoAnswers }: RecipeOptions): Material {
+async function withListsSplit(material: Material, { rowRules = usualRowRules, note, findsNoAnswers }: RecipeOptions): Promise<Material> {
   const { data, given } = material as Material & { readonly data: Dataset }
-  const mayAnswer = given?.table.text?.end !== undefined && !findsNoAnswers
-  if (!rowRules.splitsLabels || mayAnswer || !hasLabelLists(data)) return material
+  if (!rowRules.splitsLabels || !hasLabelLists(data)) return material
+  if (given && !findsNoAnswers && (await import('../../nn/pretrained/chat/find-examples.ts')).writesTarget(given, data)) return material
   const rows = withSeveralLabels(data, given?.table.labels)
   note(
     `a row can have several of ${counted(rows.targetNames!.length, 'label')}: ${listed(rows.targetNames!)} (for one class in each row, add --task classes)`,

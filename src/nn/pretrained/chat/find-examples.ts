@@ -58,6 +58,11 @@ export function learnsAnswers(trained: Parameters<typeof generates>[0], rows: Da
 export const hasLabels = (text: TextJSON, rows: Dataset): boolean =>
   mayBeLabels(text, rows.targetName) && areLabels(columnTexts(rows, rows.targetName!))
 
+/** Whether a language model learns to write the answers of the rows, instead of getting a head for them. */
+export function writesTarget(trained: Parameters<typeof generates>[0], rows: Dataset): boolean {
+  return learnsAnswers(trained, rows) && !hasLabels(trained.table.text!, rows)
+}
+
 function columnTexts(rows: Dataset, name: string): readonly string[] {
   const { target, targetName, classes } = rows
   if (!target || name !== targetName) return textsOf(rows, name).texts
