@@ -40,6 +40,8 @@ export interface RowRules {
   readonly splitsLabels: boolean
   /** Whether the pixels of rare classes count more in the loss of masks. */
   readonly weighsPixels: boolean
+  /** Whether a new network also reads a band such as infrared. */
+  readonly readsFurtherBand: boolean
 }
 
 /** The rules of a new run. To add one, also give its former value to stored runs, in `stored/row-rules.ts`. */
@@ -64,4 +66,5 @@ export const usualRowRules: RowRules = {
   matchesHeads: true,
   splitsLabels: true,
   weighsPixels: true,
+  readsFurtherBand: true,
 }

@@ -21,6 +21,7 @@ export const rulesOf050 = {
   matchesHeads: false,
   splitsLabels: false,
   weighsPixels: false,
+  readsFurtherBand: false,
 }
 
 export const rulesOf040 = {

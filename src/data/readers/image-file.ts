@@ -7,7 +7,7 @@ import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
 import { withDistinctPalette } from './distinct-palette.ts'
-import { asPhoto, type LevelRange, rangeOf, wideLevels } from './scientific-tiff.ts'
+import { asPhoto, furtherLevels, type LevelRange, rangeOf, scaled, warnOfFurtherBand, wideLevels } from './scientific-tiff.ts'
 import { correctTiffColours } from './tiff-colours.ts'
 import type { Extent, ImageInput } from '../media/inputs/input-kind.ts'
 
@@ -43,6 +43,7 @@ export async function storedPixels(file: string, size?: readonly [height: number
   const stored = await bytesOf(file)
   try {
     const bytes = isLenient ? stored : await asPhoto(stored, file)
+    warnOfFurtherBand(stored, file)
     const image = sharp(bytes, { ...decoding, autoOrient: !isLenient }).removeAlpha()
     const isPlainPng = bytes[0] === pngMark && bytes[pngDepthAt] !== 16
     const { space, depth } = isPlainPng ? { space: 'srgb', depth: 'uchar' } : await image.metadata()
@@ -75,15 +76,16 @@ export async function resizedPixels(
   const stored = content ?? (await bytesOf(file))
   try {
     const bytes = await asPhoto(stored, file)
+    warnOfFurtherBand(stored, file)
     const image = sharp(bytes, { ...decoding, autoOrient: true })
     const { space, hasAlpha, autoOrient: upright, orientation = 1 } = await image.metadata()
-    const scaled = scaledSize(upright.height, upright.width, resize)
-    const [height, width] = [Math.min(upright.height, mostDetail * scaled[0]), Math.min(upright.width, mostDetail * scaled[1])]
+    const scaledTo = scaledSize(upright.height, upright.width, resize)
+    const [height, width] = [Math.min(upright.height, mostDetail * scaledTo[0]), Math.min(upright.width, mostDetail * scaledTo[1])]
     if (upright.height * upright.width > mostExactPixels) image.resize(width, height, { fit: 'fill' })
     if (hasAlpha) image.flatten({ background: 'white' })
     const whole = await pixelsOf(image, space, bytes)
     const data = new Uint8Array(3 * resize.size[0] * resize.size[1])
-    imageResizer({ ...whole, channels: 3, isInterleaved: true }, resize, scaled)(whole.data, data)
+    imageResizer({ ...whole, channels: 3, isInterleaved: true }, resize, scaledTo)(whole.data, data)
     return { data, height: resize.size[0], width: resize.size[1], extent: { ...upright, orientation } }
   } catch (error) {
     throw unreadable(file, error)
@@ -106,6 +108,24 @@ export async function stretchedPixels(stored: Uint8Array, file: string, { size: 
   } catch (error) {
     throw unreadable(file, error)
   }
+}
+
+/** The further band of an image, stretched like its colours. Undefined if it has none. */
+export async function stretchedBand(content: Uint8Array, file: string, [height, width]: ImageInput['size'], range: LevelRange) {
+  const sharp = await loadSharp()
+  try {
+    const levels = await furtherLevels(content)
+    const image = levels && sharp(await scaled(levels, range))
+    return await image?.resize(width, height, { fit: 'fill', kernel: 'linear' }).toColourspace('b-w').raw().toBuffer()
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/** The lowest and the highest level of the further band of an image. Undefined if it has none. */
+export async function bandRange(content: Uint8Array, file: string): Promise<LevelRange | undefined> {
+  const levels = await furtherLevels(content).catch((error: unknown) => Promise.reject(unreadable(file, error)))
+  return levels && rangeOf(levels)
 }
 
 /** Reads only the header of an image. */
@@ -236,7 +256,12 @@ function unreadable(path: string, error: unknown): Error {
       'shrink it, or cut it into tiles',
       error,
     )
-  const mend = /\.(bmp|p[bgp]m)$/i.test(path) ? 'save it as PNG' : 'fetch it again, or remove it'
+  // A TIFF file may be whole, but have one of many rare compressions and layouts.
+  const mend = /\.(bmp|p[bgp]m)$/i.test(path)
+    ? 'save it as PNG'
+    : /\.tiff?$/i.test(path)
+      ? 'if another program opens it, save it as PNG'
+      : 'fetch it again, or remove it'
   return faultAt({ area: 'images', path }, 'the image cannot be read', `a complete ${imageFormats} image`, got, mend, error)
 }
 

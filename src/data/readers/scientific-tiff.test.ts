@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { image } from '../media/inputs/image.ts'
+import { image, withFurtherBand } from '../media/inputs/image.ts'
 import { mask, trueClasses } from '../media/targets/mask.ts'
 import { callingThread } from '../splits/calling-thread.ts'
 
@@ -15,12 +15,12 @@ function tiff(Type: ArrayType, parts: number[][], { extraSample = 0, pages = 1 }
   )
   const format = Type.name.startsWith('Float') ? 3 : Type.name.startsWith('Int') ? 2 : 1
   const sizes = { 256: side, 257: side, 258: 8 * Type.BYTES_PER_ELEMENT, 259: 1, 262: bands > 2 ? 2 : 1, 273: 8, 277: bands, 278: side }
-  const fields = Object.entries({ ...sizes, 279: pixels.length, ...(bands === 4 && { 338: extraSample }), 339: format })
+  const fields = Object.entries({ ...sizes, 279: pixels.length, ...(bands % 2 === 0 && { 338: extraSample }), 339: format })
   const directory = (page: number): Buffer => {
     const bytes = Buffer.alloc(6 + 12 * fields.length)
     bytes.writeUInt16LE(fields.length)
     for (const [at, [tag, value]] of fields.entries())
-      bytes.set(new Uint8Array(Uint16Array.of(Number(tag), 3, 1, 0, value, 0).buffer), 2 + 12 * at)
+      bytes.set(new Uint8Array(Uint16Array.of(Number(tag), value < 2 ** 16 ? 3 : 4, 1, 0, value, value >> 16).buffer), 2 + 12 * at)
     if (page + 1 < pages) bytes.writeUInt32LE(8 + pixels.length + (page + 1) * bytes.length, bytes.length - 4)
     return bytes
   }
@@ -60,6 +60,26 @@ it('takes a fourth band for opacity only if the file says so', async () => {
   const parts = [0, 40, 255].map((band) => [30, 90, 60, band])
   expect(await seen(tiff(Uint8Array, parts))).toEqual([30, 30, 30])
   expect((await seen(tiff(Uint8Array, parts, { extraSample: 2 })))[0]).toBe(255)
+})
+
+it.each([
+  [Uint8Array, [30, 90, 60], [50, 70, 150]],
+  [Uint8Array, [30], [50, 70, 150]],
+  [Uint16Array, [300, 900, 600], [1000, 2000, 6000]],
+  [Int16Array, [300, 900, 600], [-1000, 0, 4000]],
+  [Float32Array, [0.1, 0.2, 0.3], [0.5, 0.7, 1.5]],
+])('gives a new network the further band of %o with %j', async (Type, colours, band) => {
+  const content = tiff(
+    Type,
+    band.map((level) => [...colours, level]),
+  )
+  const collection = { name: 'x', input: 'image', target: 'boxes', examples: [{ path: 'x', content }] } as const
+  const input = await withFurtherBand(await image.calibrate!(await image.choose(collection, undefined), collection), collection)
+  const decode = image.decoder(input, 'loudest')
+  const { parts } = await decode({ content, path: 'y' })
+  expect(image.typeOf(input).shape).toEqual([4, side, side])
+  expect([0, side / 2, side - 1].map((x) => parts[0][3 * side * side + x])).toEqual([0, 51, 255])
+  await expect(decode({ content: tiff(Type, Array(3).fill(colours)), path: 'y' })).rejects.toThrow('lacks a band')
 })
 
 it('refuses a stack, and floats for a model of photos', async () => {

@@ -34,11 +34,23 @@ export async function wideLevels(content: Uint8Array, path: string): Promise<Lev
   if (second?.width === width && second.height === height)
     throw faultAt({ area: 'images', path }, 'the file is a stack', 'one image', `${pages} pages`, 'save each page as a file')
   if (depth === 'uchar' || depth === 'ushort' || space.startsWith('lab')) return undefined
+  return await storedLevels(content, 'colours')
+}
+
+/** A band beside the grey or the colours, such as infrared. Undefined if the image has none, or only opacity. */
+export async function furtherLevels(content: Uint8Array): Promise<Levels | undefined> {
+  // sharp takes the last band for opacity.
+  return furtherBands(content) === 1 ? await storedLevels(content, 'alpha') : undefined
+}
+
+async function storedLevels(content: Uint8Array, bands: 'colours' | 'alpha'): Promise<Levels> {
+  const sharp = await loadSharp()
   // sharp would cut off the negative values of 16 bits.
-  const isShort = depth === 'short'
+  const isShort = (await sharp(content).metadata()).depth === 'short'
   const image = sharp(isShort ? withField(content, tag.sampleFormat, unsigned) : content, { ignoreIcc: true, autoOrient: true })
-  const own = isShort ? (await image.metadata()).space : space
-  const raw = image.removeAlpha().pipelineColourspace(own).toColourspace(own).raw({ depth: 'float' })
+  const { space } = await image.metadata()
+  const chosen = bands === 'alpha' ? image.extractChannel('alpha') : image.removeAlpha()
+  const raw = chosen.pipelineColourspace(space).toColourspace(space).raw({ depth: 'float' })
   const { data, info } = await raw.toBuffer({ resolveWithObject: true })
   const values = new Float32Array(new Uint8Array(data).buffer)
   return {
@@ -52,15 +64,26 @@ export async function wideLevels(content: Uint8Array, path: string): Promise<Lev
 /** The bands of grey and of coloured images, by the field `photometric`. */
 const shownBands: Readonly<Record<number, number>> = { 0: 1, 1: 1, 2: 3 }
 
-/** A model reads grey or colour. One further band gets a warning, unless it is opacity. @throws {DataError} if more would be lost */
-function requireFewBands(content: Uint8Array, path: string): void {
+/** The number of bands that are neither grey, colour nor opacity. */
+export function furtherBands(content: Uint8Array): number {
+  if (!isTiff(content)) return 0
   const [bands = 1] = fieldOf(content, tag.samplesPerPixel)
   const shown = shownBands[fieldOf(content, tag.photometric)[0]] ?? bands
-  const lost = bands - shown - fieldOf(content, tag.extraSamples).filter((kind) => kind !== 0).length
-  if (lost === 1) warnOnce(tag, `${basename(path)} has a further band, such as infrared, which the model does not read`)
-  if (lost <= 1) return
-  const fix = "save three of them with photometric='rgb', or save all images as one .npz file"
-  throw faultAt({ area: 'images', path }, 'the image has too many bands', 'grey, or red, green and blue', `${bands} bands`, fix)
+  return bands - shown - fieldOf(content, tag.extraSamples).filter((kind) => kind !== 0).length
+}
+
+/** A model reads grey or colour, and at most one further band. @throws {DataError} if there are more */
+function requireFewBands(content: Uint8Array, path: string): void {
+  if (furtherBands(content) <= 1) return
+  const [bands] = fieldOf(content, tag.samplesPerPixel)
+  const fix = "save four of them with photometric='rgb', or save all images as one .npz file"
+  throw faultAt({ area: 'images', path }, 'the image has too many bands', 'grey or colours, and one further band', `${bands} bands`, fix)
+}
+
+/** For a model that reads only grey or colours. */
+export function warnOfFurtherBand(content: Uint8Array, path: string): void {
+  if (furtherBands(content) === 1)
+    warnOnce(tag, `${basename(path)} has a further band, such as infrared, which this model does not read (a new media-cnn does)`)
 }
 
 /** The lowest and the highest level, without those that mark a missing pixel. */
@@ -99,7 +122,8 @@ export async function asPhoto(content: Uint8Array, path: string, range?: LevelRa
   )
 }
 
-async function scaled({ data, ...raw }: Levels, [black, white]: LevelRange): Promise<Uint8Array> {
+/** A PNG file in which the range reaches from black to white. */
+export async function scaled({ data, ...raw }: Levels, [black, white]: LevelRange): Promise<Uint8Array> {
   const bytes = new Uint8ClampedArray(data.map((level) => (255 * (level - black)) / (white - black || 1)))
   return await (await loadSharp())(bytes, { raw }).png({ compressionLevel: 0 }).toBuffer()
 }

@@ -4,10 +4,12 @@ import { present } from '../../base/present.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { longestSide } from '../../data/image-resize.ts'
 import { allExamples, type Collection, fileNouns } from '../../data/media/collection.ts'
+import { withFurtherBand } from '../../data/media/inputs/image.ts'
 import { inputKinds } from '../../data/media/inputs/index.ts'
 import type { MediaInput } from '../../data/media/inputs/input-kind.ts'
 import { targetKinds } from '../../data/media/targets/index.ts'
 import type { Labels, MediaTarget } from '../../data/media/targets/target-kind.ts'
+import { type RowRules, usualRowRules } from '../../data/row-rules.ts'
 import { formatShape, outputNamed } from '../../nn/graph/graph.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
 import { mediaOf } from '../../nn/media/media-of.ts'
@@ -25,6 +27,8 @@ export interface ModelChoice extends WorkloadOptions {
   readonly imageSize?: number | undefined
   /** For a new network of recordings: the samples per second that it hears. */
   readonly sampleRate?: number | undefined
+  /** Those of a resumed run (default: the usual ones). */
+  readonly rowRules?: RowRules
 }
 
 export interface MediaModel {
@@ -38,7 +42,7 @@ export interface MediaModel {
 export async function mediaModel(
   collection: Collection,
   found: Labels,
-  { given, imageSize: side, sampleRate, system }: ModelChoice,
+  { given, imageSize: side, sampleRate, system, rowRules = usualRowRules }: ModelChoice,
 ): Promise<MediaModel> {
   if (side !== undefined && (given || collection.input === 'audio'))
     throw new ConfigError('run: the image size does not apply — expected images or clips, and a new network (leave it out)')
@@ -50,7 +54,8 @@ export async function mediaModel(
     throw new ConfigError(faultText('run: the sample rate cannot be used', '1000 to 48000', sampleRate, 'try 8000'))
   const kind = inputKinds[collection.input]
   const chosen = given ? inputOf(given, collection) : await kind.choose(collection, side ?? sampleRate)
-  const input = kind.calibrate && !given?.table.media ? await kind.calibrate(chosen, collection) : chosen
+  const scaled = kind.calibrate && !given?.table.media ? await kind.calibrate(chosen, collection) : chosen
+  const input = scaled.kind === 'image' && !given && rowRules.readsFurtherBand ? await withFurtherBand(scaled, collection) : scaled
   const known = given?.table.media?.target
   const isKnown = known?.kind === found.kind && found.classes.every((name) => known.classes.includes(name))
   const labels = isKnown ? continued(known, found) : found

@@ -46,7 +46,9 @@ async function imageClassesOf(settings: OwnSettings) {
 /** Whether `--data` names classes of images that give no dataset of bytes. */
 export async function hasPhotos(settings: OwnSettings): Promise<boolean> {
   const collection = await imageClassesOf(settings)
-  return collection !== undefined && (await (await import('../../data/media/inputs/image.ts')).needDecoding(collection))
+  if (!collection) return false
+  const { hasFurtherBand, needDecoding } = await import('../../data/media/inputs/image.ts')
+  return (await needDecoding(collection)) || (settings.rowRules?.readsFurtherBand !== false && (await hasFurtherBand(collection)))
 }
 
 /** Whether a given network reads the files that `--data` names. A model of texts or tables reads its columns as in its training. */

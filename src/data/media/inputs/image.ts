@@ -1,5 +1,18 @@
+import { ConfigError } from '../../../base/errors.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
 import { warnOnce } from '../../../base/warn.ts'
-import { asPlanes, BrokenFiles, extentOf, highestDeepLevel, resizedPixels, stretchedPixels, wideRange } from '../../readers/image-file.ts'
+import {
+  asPlanes,
+  bandRange,
+  BrokenFiles,
+  extentOf,
+  highestDeepLevel,
+  resizedPixels,
+  stretchedBand,
+  stretchedPixels,
+  wideRange,
+} from '../../readers/image-file.ts'
+import { furtherBands, type LevelRange, warnOfFurtherBand } from '../../readers/scientific-tiff.ts'
 import { type Collection, evenSample, type TargetName } from '../collection.ts'
 import { contentOf, withRow } from '../media-file.ts'
 import type { Extent, ImageInput, InputKind } from './input-kind.ts'
@@ -40,10 +53,33 @@ async function withUsedBits(input: ImageInput, collection: Collection): Promise<
 
 /** Floats have no natural white, so all images of a model share the range of its training images. */
 async function withRange(input: ImageInput, collection: Collection): Promise<ImageInput> {
-  if (input.resize || !(await readSome(collection, wideRange)).some(Boolean)) return input
-  const ranges = (await readSome(collection, wideRange, collection.examples.length)).filter((range) => range !== undefined)
+  const range = input.resize ? undefined : await rangeOfAll(collection, wideRange)
+  return range ? { ...input, range } : input
+}
+
+/** Undefined if `rangeIn` finds no range in a few of the images. */
+async function rangeOfAll(collection: Collection, rangeIn: typeof wideRange): Promise<LevelRange | undefined> {
+  if (!(await readSome(collection, rangeIn)).some(Boolean)) return undefined
+  const ranges = (await readSome(collection, rangeIn, collection.examples.length)).filter((range) => range !== undefined)
   const range = ranges.reduce((a, b) => [Math.min(a[0], b[0]), Math.max(a[1], b[1])])
-  return range.every(Number.isFinite) ? { ...input, range } : input
+  return range.every(Number.isFinite) ? range : undefined
+}
+
+/** Lets a new network read the further band of the images, unless it has only one level. */
+export async function withFurtherBand(input: ImageInput, collection: Collection): Promise<ImageInput> {
+  const range = await rangeOfAll(collection, bandRange)
+  return range && range[0] < range[1] ? { ...input, furtherBand: range } : input
+}
+
+/** Whether one of a few images has a band such as infrared. */
+export async function hasFurtherBand(collection: Collection): Promise<boolean> {
+  return (await readSome(collection, async (content) => furtherBands(content))).includes(1)
+}
+
+/** This is no fault of the file, so a folder does not skip it. */
+function lacksBand(path: string): ConfigError {
+  const what = `images: ${path} lacks a band of the training images`
+  return new ConfigError(faultText(what, 'a further one, such as infrared', 'only grey or colours', 'use TIFF files with all their bands'))
 }
 
 /** Whether a few images show that they give no dataset of bytes, because they have more bits or differ in size. */
@@ -70,18 +106,24 @@ export const image: InputKind<ImageInput> = {
     if (size.length !== 2 || (channels !== 1 && channels !== 3)) return undefined
     return { kind: 'image', channels, size: [size[0], size[1]] }
   },
-  typeOf: ({ channels, size }) => ({ dtype: 'uint8', shape: [channels, ...size] }),
+  typeOf: ({ channels, size, furtherBand }) => ({ dtype: 'uint8', shape: [channels + (furtherBand ? 1 : 0), ...size] }),
   decoder: (input, _, budget) => async (file) => {
     const [content, path] = [await contentOf(file), file.path]
     if (budget) {
       const { width, height } = await extentOf(content, path)
       budget.spend('pixels', width * height)
     }
-    const { channels, size, resize, usedBits } = input
+    const { channels, size, resize, usedBits, furtherBand } = input
     const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, input))
     // Finding the highest level decodes the file again, so only images with a white pixel are checked.
     if (usedBits && data.includes(255) && ((await highestDeepLevel(content, path)) ?? 0) >= 2 ** usedBits)
       warnOnce(input, `some images have levels above ${2 ** usedBits - 1}, which count as white (the training images had none)`)
-    return { parts: [resize ? data : asPlanes(data, channels, new Uint8Array(channels * size[0] * size[1]))], extent }
+    if (!furtherBand) warnOfFurtherBand(content, path)
+    if (resize) return { parts: [data], extent }
+    const band = furtherBand ? await stretchedBand(content, path, size, furtherBand) : new Uint8Array()
+    if (!band) throw lacksBand(path)
+    const planes = asPlanes(data, channels, new Uint8Array(channels * size[0] * size[1] + band.length))
+    planes.set(band, planes.length - band.length)
+    return { parts: [planes], extent }
   },
 }

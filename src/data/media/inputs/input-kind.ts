@@ -26,6 +26,8 @@ export interface ImageInput {
   readonly usedBits?: number
   /** The range of the training images, if they have floats, or signed or wide integers. */
   readonly range?: LevelRange
+  /** The model also reads a band such as infrared, which had this range in the training images. It follows the channels. */
+  readonly furtherBand?: LevelRange
   /** For a pretrained classifier: its own way to resize and crop. */
   readonly resize?: ImageResize
 }
