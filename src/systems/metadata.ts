@@ -81,6 +81,8 @@ export interface SystemMetadata {
   readonly defaultNetwork?: 'plain' | 'images'
   /** For a system with one step per epoch: the least number of epochs of a workload, if the user sets no limit. */
   readonly leastEpochs?: number
+  /** Whether each worker holds only a part of the model. The driver then never loads a large one. */
+  readonly splitsModel?: boolean
   /** The system runs with one worker only, and is the baseline of comparisons. */
   readonly isSerial?: boolean
   /** The system runs the plans of `planLayers`. It has no speed of its own, so `plan` does not list it. */

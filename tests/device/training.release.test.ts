@@ -17,7 +17,7 @@ const withNorm = nn.model('norm', { x: [21] }, ({ x }) => nn.dense(nn.relu(nn.ba
 const tokens = Int32Array.from({ length: 96 * 6 }, (_, at) => (at * at) % 11)
 const text = {
   ...data.fromArrays({ features: tokens, shape: [96, 6] }),
-  target: { dtype: 'int32', shape: [96, 6], values: tokens },
+  target: { dtype: 'int32', shape: [96, 6], values: tokens.map((_, at) => (at + 1) ** 2 % 11) },
 } as const
 
 describe.skipIf(lacksPlugins())('on the device', () => {

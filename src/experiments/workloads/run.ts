@@ -15,6 +15,7 @@ import { type AnySystem, resolveOptions } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
+import { isMapped } from '../../base/memory/mapped.ts'
 import { warningScope } from '../../base/warn.ts'
 import { runFit, type FitSpec, planFit, stateArray, withoutRowResults } from '../../run/fit.ts'
 import { type Described, runConfig } from '../../run/launch/run-config.ts'
@@ -123,12 +124,17 @@ export async function runAndScore(
     await using scoredModel = choice.device === 'gpu' ? watchValues(model) : model
     scored = await workload.scoreModel(scoredModel, dataset.test!, finished)
   }
-  if (workload.kind === 'deep' && workload.judge && trained && summary.status === 'done') {
+  if (workload.kind === 'deep' && workload.judge && trained && summary.status === 'done' && !isTooLargeForOne(trained, systemOf(workload, options))) {
     await using copy = new TrainedModel(trained.model, trained.values, trained.table)
     scored = { ...scored, ...present({ judgement: await workload.judge(copy, await scoringDevice(config)) }) }
   }
   const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
   return { record: rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out), model: trained }
+}
+
+/** The workers hold only parts of such a model, so the driver must not load all of it. */
+function isTooLargeForOne({ values }: TrainedModel, system: string | AnySystem): boolean {
+  return system !== automatic && Object.values(values).some(isMapped) && findSystem(system).splitsModel === true
 }
 
 /** Replaces the record in a run folder. If the disk is full, the folder keeps the earlier record, and the caller still gets the new one. */

@@ -27,6 +27,7 @@ export const fsdp = defineSystem({
   },
   rung: '1e-5',
   evaluates: 'the whole model, gathered a few layers at a time',
+  splitsModel: true,
   bytesPerStep: 'up to 3n(p−1)/p',
   formulas: { maxStaleness: () => 0 },
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],

@@ -28,6 +28,7 @@ export const dgl = defineSystem({
   repeats: 'yes, except with `buffer`',
   maxStaleness: '0: each stage computes gradients with its latest weights',
   evaluates: 'the whole model without the auxiliary classifiers, gathered a few layers at a time',
+  splitsModel: true,
   bytesPerStep: 'the activations at the boundaries of its stage',
   deviations: [
     'Stages are balanced without their auxiliary classifiers.',

@@ -4,6 +4,7 @@ export const splitModel = {
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   maxStaleness: '0',
   evaluates: 'the whole model, gathered a few layers at a time',
+  splitsModel: true,
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
 } as const

@@ -11,6 +11,7 @@ export const pipelined = {
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   evaluates: 'the whole model, gathered a few layers at a time',
+  splitsModel: true,
   bytesPerStep: 'the activations and their gradients at the boundaries of its stage',
   faultOutcome: 2,
   workloads: [...workloads, 'transformer-lm/shakespeare'],
