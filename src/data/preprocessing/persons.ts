@@ -90,12 +90,27 @@ const ofOne = <Key>(owners: Owners<Key>): Key[] => [...owners].flatMap(([key, pe
 /** A column of values, and one of persons. */
 type Pair = readonly [values: number, persons: number]
 
-function ownersIn({ read, rows }: Table, pairs: readonly Pair[]): Owners<number>[] {
-  return pairs.map(([at, of]) => {
-    const [values, persons, owners] = [read(at, 0, rows), read(of, 0, rows), new Map<number, number>()]
-    for (let row = 0; row < rows; row++) if (!Number.isNaN(values[row])) addOwner(owners, values[row], persons[row])
-    return owners
-  })
+function ownersIn({ read, rows, blockRows = rows }: Table, pairs: readonly Pair[]): Owners<number>[] {
+  const all = pairs.map((): Owners<number> => new Map())
+  // Most rows have a small code that is known to be shared, and need no lookup.
+  const shared = pairs.map(() => new Uint8Array(2 ** 12))
+  for (let start = 0; start < rows; start += blockRows) {
+    const columns = new Map<number, Float64Array>()
+    const column = (at: number): Float64Array => columns.getOrInsertComputed(at, () => read(at, start, Math.min(rows, start + blockRows)))
+    for (const [pair, [at, of]] of pairs.entries()) addOwners(all[pair], shared[pair], column(at), column(of))
+  }
+  return all
+}
+
+function addOwners(owners: Owners<number>, isShared: Uint8Array, values: Float64Array, persons: Float64Array): void {
+  for (let row = 0; row < values.length; row++) {
+    const value = values[row]
+    const code = value | 0
+    const isSmall = code === value && code >= 0 && code < isShared.length
+    if (Number.isNaN(value) || (isSmall && isShared[code])) continue
+    addOwner(owners, value, persons[row])
+    if (isSmall && Number.isNaN(owners.get(value))) isShared[code] = 1
+  }
 }
 
 export const findOwners: SplitTask<readonly Pair[], Owners<number>[]> = {

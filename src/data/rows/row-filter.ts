@@ -42,7 +42,11 @@ export const keysOf = (seed: number, first: number, count: number): Uint32Array 
 export const labelsIn = (by: Tensor | undefined, range: RowRange): ArrayLike<number> =>
   by ? copiedRows(by, range).values : new Int32Array(countOf(range))
 
-const setOf = remembered((groups: Float64Array) => new Set(groups))
+/** Most groups are small codes, for which a table is several times faster than a set. */
+const lookupOf = remembered((groups: Float64Array) => {
+  const all = new Set(groups)
+  return { all, small: Uint8Array.from({ length: 2 ** 10 }, (_, code) => Number(all.has(code))) }
+})
 
 /** The rows of a range that pass a filter, counted from its start. @param by - The label or group of each row */
 export function passingRows(filter: RowFilter, by: Tensor | undefined, range: RowRange): RowSet {
@@ -51,6 +55,7 @@ export function passingRows(filter: RowFilter, by: Tensor | undefined, range: Ro
     const [into, labels] = [bits.subarray((some.start - range.start) / 32), labelsIn(by, some)]
     if (filter.kind === 'drawn') markDrawn(filter, labels, some.start, into)
     else if (filter.kind === 'ranges') markRanges(filter, labels, some.start, into)
+    else if (filter.kind === 'groups') markGroups(filter.groups, labels, into)
     else markOthers(filter, labels, some.start, into)
   }
   return new RowSet(bits)
@@ -71,16 +76,23 @@ function markRanges({ starts, ends }: ClassRanges, labels: ArrayLike<number>, fi
     if (first + at >= starts[labels[at]] && first + at < ends[labels[at]]) bits[at >> 5] |= 1 << (at & 31)
 }
 
+function markGroups(groups: Float64Array, labels: ArrayLike<number>, bits: Uint32Array): void {
+  const { all, small } = lookupOf(groups)
+  for (let at = 0; at < labels.length; at++) {
+    const code = labels[at] & (small.length - 1)
+    bits[at >> 5] |= (code === labels[at] ? small[code] : Number(all.has(labels[at]))) << (at & 31)
+  }
+}
+
 function markOthers(
-  filter: Exclude<RowFilter, DrawnRows | ClassRanges>,
+  filter: Extract<RowFilter, { readonly kind: 'from' | 'labelled' | 'at least' }>,
   labels: ArrayLike<number>,
   first: number,
   bits: Uint32Array,
 ): void {
-  const groups = filter.kind === 'groups' ? setOf(filter.groups) : undefined
   const least = filter.kind === 'at least' ? filter.value : 0
   for (let at = 0; at < labels.length; at++) {
-    const passes = filter.kind === 'from' ? first + at >= filter.row : groups ? groups.has(labels[at]) : labels[at] >= least
+    const passes = filter.kind === 'from' ? first + at >= filter.row : labels[at] >= least
     if (passes) bits[at >> 5] |= 1 << (at & 31)
   }
 }

@@ -38,19 +38,28 @@ const wordHashes = remembered((words: readonly string[]) => new Int32Array(words
 function rowHashes(table: Table, columns: readonly string[]): Int32Array {
   const hashes = new Int32Array(table.rows)
   const wanted = columns.map((name) => ({ name }))
+  const floats = table.blockRows === undefined ? table.floats : undefined
+  const stored = floats?.read(0, table.rows)
   for (const at of columnPlaces(table.columns, wanted).filter((place) => place >= 0)) {
+    const place = floats?.places[at]
     const { words } = table.columns[at]
-    const values = table.read(at, 0, table.rows)
-    const known = words && wordHashes(words)
-    const bits = new Int32Array(new Float32Array(values).buffer)
-    for (let row = 0; row < hashes.length; row++) {
-      const value = values[row]
-      if (known?.[value] === 0) known[value] = hashOfText(words![value].trim())
-      const cell = Number.isNaN(value) ? -1 : known ? known[value] : bits[row]
-      hashes[row] = scrambled(hashes[row] ^ cell, 1)
-    }
+    if (place === undefined) addColumn(hashes, new Float32Array(table.read(at, 0, table.rows)), 1, words)
+    else addColumn(hashes, stored!.subarray(place), floats!.width, words)
   }
   return hashes
+}
+
+/** @param stride - The distance between the values of two rows */
+function addColumn(hashes: Int32Array, values: Float32Array, stride: number, words: readonly string[] | undefined): void {
+  const known = words && wordHashes(words)
+  const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
+  for (let row = 0, at = 0; row < hashes.length; row++, at += stride) {
+    const value = values[at]
+    let cell = bits[at]
+    if (Number.isNaN(value)) cell = -1
+    else if (known) cell = known[value | 0] ||= hashOfText(words[value].trim())
+    hashes[row] = scrambled(hashes[row] ^ cell, 1)
+  }
 }
 
 /** Adds rows to sums. @param placeOf - Where the sums for a row begin (default: at 0) */

@@ -12,6 +12,7 @@ import { present } from '../../base/present.ts'
 import { withoutWarnings } from '../../base/warn.ts'
 import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
 import type { ReadContext } from '../../data/read-context.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
 import { usualRowRules } from '../../data/row-rules.ts'
 import type { RowRules } from '../../data/row-rules.ts'
 import type { WorkerOptions } from '../../data/readers/splits/worker-options.ts'
@@ -39,7 +40,9 @@ export async function checkEarly(
     if (rows <= 10 * sampleRows) return
     await withoutWarnings(async () => {
       const sample = await readFirst(sampleRows)
-      await check(sample, rows / sample.rows)
+      // The first rows of a sorted file have a single class, for which no run can be planned.
+      const plannable = sample.classes?.length === 1 ? changeDataset(sample, { classes: [...sample.classes, ''] }) : sample
+      await check(plannable, rows / sample.rows)
     })
   } catch (error) {
     if (error instanceof MemoryError) throw error
