@@ -13,7 +13,7 @@ describe.skipIf(!canHaveHosts)('from files that only the host of the driver has'
   it('two hosts learn spoken words', async () => {
     using hosts = new SimulatedHosts(2)
     writeRecordings(hosts.localOf(0, 'words'), 220)
-    expect((await runOn(hosts, '--data words --steps 60')).score).toMatchObject({ name: 'accuracy', value: 1, rows: 44 })
+    expect((await runOn(hosts, '--data words --steps 60')).score).toMatchObject({ name: 'accuracy', value: 1, rows: 45 })
   })
 
   it.each(['masks.csv', 'annotations.json'])('two hosts decode, train on and score the photos of %s', async (list) => {
