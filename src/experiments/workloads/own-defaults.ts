@@ -111,7 +111,7 @@ export const ownDefaults = {
     steps: 4000,
     flops: 3e12,
     /** Classes below this `share` of the pixels are found late. Their few examples also become brighter and darker, by up to the factor `light`. */
-    rarePixels: { share: 0.1, flops: 5.6e12, light: 1.6 },
+    rarePixels: { share: 0.1, flops: 6.6e12, light: 1.6 },
     epochs: { least: 8, most: 100 },
   },
 } as const
