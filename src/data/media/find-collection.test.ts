@@ -318,6 +318,15 @@ describe('exports of other tools', () => {
     expect([rows, test?.map(({ label }) => label), target]).toEqual([['clips/1.mp3 say 1'], ['say 3'], 'text'])
   })
 
+  it.each([
+    ['<box label="a" xtl="4" ytl="7" xbr="12" ybr="9" rotation="90"/>', [7, 4, 2, 8]],
+    ['<ellipse label="a" cx="8" cy="8" rx="3" ry="3" rotation="45"/>', [5, 5, 6, 6]],
+  ])('puts an upright box around %s', async (shape, place) => {
+    const labels = { 'annotations.xml': `<annotations><image name="1.jpg">${shape}</image></annotations>` }
+    const [{ x, y, width, height }] = (await open(folderWith('images/1.jpg', labels))).examples[0].boxes!
+    expect([x, y, width, height]).toEqual(place.map((value) => expect.closeTo(value)))
+  })
+
   it('stops if CVAT has a class as boxes and as points', async () => {
     const shapes = '<box label="a" xtl="1" ytl="2" xbr="5" ybr="8"/><points label="a" points="1,1"/>'
     const labels = { 'annotations.xml': `<annotations><image name="1.jpg">${shapes}</image></annotations>` }

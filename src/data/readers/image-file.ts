@@ -7,7 +7,16 @@ import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { faultAt, fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
 import { withDistinctPalette } from './distinct-palette.ts'
-import { asPhoto, furtherLevels, type LevelRange, rangeOf, scaled, warnOfFurtherBand, wideLevels } from './scientific-tiff.ts'
+import {
+  asPhoto,
+  furtherLevels,
+  type LevelRange,
+  rangeOf,
+  scaled,
+  warnOfFurtherBand,
+  wideLevels,
+  withTrueBands,
+} from './scientific-tiff.ts'
 import { correctTiffColours } from './tiff-colours.ts'
 import type { Extent, ImageInput } from '../media/inputs/input-kind.ts'
 
@@ -43,7 +52,7 @@ export async function storedPixels(file: string, size?: readonly [height: number
   const stored = await bytesOf(file)
   try {
     const bytes = isLenient ? stored : await asPhoto(stored, file)
-    warnOfFurtherBand(stored, file)
+    await warnOfFurtherBand(stored, file)
     const image = sharp(bytes, { ...decoding, autoOrient: !isLenient }).removeAlpha()
     const isPlainPng = bytes[0] === pngMark && bytes[pngDepthAt] !== 16
     const { space, depth } = isPlainPng ? { space: 'srgb', depth: 'uchar' } : await image.metadata()
@@ -76,7 +85,7 @@ export async function resizedPixels(
   const stored = content ?? (await bytesOf(file))
   try {
     const bytes = await asPhoto(stored, file)
-    warnOfFurtherBand(stored, file)
+    await warnOfFurtherBand(stored, file)
     const image = sharp(bytes, { ...decoding, autoOrient: true })
     const { space, hasAlpha, autoOrient: upright, orientation = 1 } = await image.metadata()
     const scaledTo = scaledSize(upright.height, upright.width, resize)
@@ -123,9 +132,13 @@ export async function stretchedBand(content: Uint8Array, file: string, [height, 
 }
 
 /** The lowest and the highest level of the further band of an image. Undefined if it has none. */
-export async function bandRange(content: Uint8Array, file: string): Promise<LevelRange | undefined> {
-  const levels = await furtherLevels(content).catch((error: unknown) => Promise.reject(unreadable(file, error)))
-  return levels && rangeOf(levels)
+export async function bandRange(content: Uint8Array, file: string, isBand = false): Promise<LevelRange | undefined> {
+  try {
+    const levels = await furtherLevels(await withTrueBands(content, isBand))
+    return levels && rangeOf(levels)
+  } catch (error) {
+    throw unreadable(file, error)
+  }
 }
 
 /** Reads only the header of an image. */

@@ -82,6 +82,14 @@ it.each([
   await expect(decode({ content: tiff(Type, Array(3).fill(colours)), path: 'y' })).rejects.toThrow('lacks a band')
 })
 
+it('takes a band that is marked as opacity for infrared, if it is neither none nor full', async () => {
+  const parts = [50, 70, 150].map((band) => [30, 90, 60, band])
+  const content = tiff(Uint8Array, parts, { extraSample: 2 })
+  expect(await seen(content)).toEqual([30, 30, 30])
+  const collection = { name: 'x', input: 'image', target: 'boxes', examples: [{ path: 'x', content }] } as const
+  expect((await withFurtherBand(await image.choose(collection, undefined), collection)).furtherBand).toEqual([50, 150])
+})
+
 it('refuses a stack, and floats for a model of photos', async () => {
   const photo = tiff(Uint8Array, [[0], [9], [99]])
   await expect(seen(tiff(Uint8Array, [[0], [9], [99]], { pages: 3 }), photo)).rejects.toThrow('expected one image, got 3 pages')

@@ -12,7 +12,7 @@ import {
   stretchedPixels,
   wideRange,
 } from '../../readers/image-file.ts'
-import { furtherBands, type LevelRange, warnOfFurtherBand } from '../../readers/scientific-tiff.ts'
+import { type LevelRange, warnOfFurtherBand, withTrueBands } from '../../readers/scientific-tiff.ts'
 import { type Collection, evenSample, type TargetName } from '../collection.ts'
 import { contentOf, withRow } from '../media-file.ts'
 import type { Extent, ImageInput, InputKind } from './input-kind.ts'
@@ -67,13 +67,14 @@ async function rangeOfAll(collection: Collection, rangeIn: typeof wideRange): Pr
 
 /** Lets a new network read the further band of the images, unless it has only one level. */
 export async function withFurtherBand(input: ImageInput, collection: Collection): Promise<ImageInput> {
-  const range = await rangeOfAll(collection, bandRange)
+  const range = (await hasFurtherBand(collection)) && (await rangeOfAll(collection, (content, path) => bandRange(content, path, true)))
   return range && range[0] < range[1] ? { ...input, furtherBand: range } : input
 }
 
-/** Whether one of a few images has a band such as infrared. */
+/** Whether most of a few images have a band such as infrared. */
 export async function hasFurtherBand(collection: Collection): Promise<boolean> {
-  return (await readSome(collection, async (content) => furtherBands(content))).includes(1)
+  const ranges = await readSome(collection, bandRange)
+  return 2 * ranges.filter(Boolean).length > ranges.length
 }
 
 /** This is no fault of the file, so a folder does not skip it. */
@@ -108,17 +109,18 @@ export const image: InputKind<ImageInput> = {
   },
   typeOf: ({ channels, size, furtherBand }) => ({ dtype: 'uint8', shape: [channels + (furtherBand ? 1 : 0), ...size] }),
   decoder: (input, _, budget) => async (file) => {
-    const [content, path] = [await contentOf(file), file.path]
+    const [stored, path] = [await contentOf(file), file.path]
     if (budget) {
-      const { width, height } = await extentOf(content, path)
+      const { width, height } = await extentOf(stored, path)
       budget.spend('pixels', width * height)
     }
     const { channels, size, resize, usedBits, furtherBand } = input
+    const content = furtherBand ? await withTrueBands(stored, true) : stored
     const { data, extent } = await (resize ? resizedPixels(path, resize, content) : stretchedPixels(content, path, input))
     // Finding the highest level decodes the file again, so only images with a white pixel are checked.
     if (usedBits && data.includes(255) && ((await highestDeepLevel(content, path)) ?? 0) >= 2 ** usedBits)
       warnOnce(input, `some images have levels above ${2 ** usedBits - 1}, which count as white (the training images had none)`)
-    if (!furtherBand) warnOfFurtherBand(content, path)
+    if (!furtherBand) await warnOfFurtherBand(content, path)
     if (resize) return { parts: [data], extent }
     const band = furtherBand ? await stretchedBand(content, path, size, furtherBand) : new Uint8Array()
     if (!band) throw lacksBand(path)

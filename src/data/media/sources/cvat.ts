@@ -68,8 +68,10 @@ function accountForOtherShapes(text: string, classes: ReadonlySet<string>, path:
   }))
   const mixed = others.find(({ shape, label }) => classes.size === 0 || (shape !== 'tag' && classes.has(label)))
   const place = { area: 'cvat', path } as const
+  if (mixed?.shape === 'tag')
+    throw faultAt(place, 'there are no boxes', 'some', 'tags', 'to learn those as classes, export them as ImageNet')
   if (mixed)
-    throw faultAt(place, `${excerpt(mixed.label)} has objects without an area`, 'boxes or polygons', mixed.shape, 'draw them again')
+    throw faultAt(place, `${excerpt(mixed.label)} has objects without an area`, 'boxes or polygons', mixed.shape, 'draw a box around each')
   const labels = [...new Set(others.map(({ label }) => label))]
   if (labels.length > 0) note(`${labelFile}: lines, points and tags are no boxes, so the model does not learn ${listed(labels)}`)
 }
@@ -79,9 +81,20 @@ function boxesIn(image: string, path: string): Box[] {
     elements(image, shape).map(([, attributes]) => {
       const label = xmlAttribute(attributes, 'label')
       const bounds = boundsOf(pointsOf((name) => xmlAttribute(attributes, name)))
-      if (label && bounds && !Number(xmlAttribute(attributes, 'rotation'))) return { class: label, ...bounds }
-      const expected = 'a label, corners and no rotation'
-      throw faultAt({ area: 'cvat', path }, `a ${shape} cannot be read`, expected, excerpt(attributes), 'correct it, or export COCO')
+      const degrees = Number(xmlAttribute(attributes, 'rotation') ?? 0)
+      if (label && bounds && Number.isFinite(degrees)) return { class: label, ...rotated(bounds, degrees, shape) }
+      const expected = 'a label and a place'
+      throw faultAt({ area: 'cvat', path }, `one ${shape} cannot be read`, expected, excerpt(attributes), 'correct it, or export COCO')
     }),
   )
+}
+
+/** The upright box around a shape that is rotated about its centre. */
+function rotated(bounds: Omit<Box, 'class'>, degrees: number, shape: string): Omit<Box, 'class'> {
+  if (degrees === 0) return bounds
+  const [cos, sin] = [Math.cos, Math.sin].map((part) => Math.abs(part((degrees * Math.PI) / 180)))
+  const span = (along: number, across: number): number => (shape === 'ellipse' ? Math.hypot(along, across) : along + across)
+  const width = span(bounds.width * cos, bounds.height * sin)
+  const height = span(bounds.height * cos, bounds.width * sin)
+  return { x: bounds.x + (bounds.width - width) / 2, y: bounds.y + (bounds.height - height) / 2, width, height }
 }
