@@ -5,3 +5,6 @@ const withCommits = (saved: Plain): Plain => (Array.isArray(saved) ? { rows: sav
 
 /** The finished rows of an unfinished benchmark. */
 export const benchmarkFormat: Format = { kind: 'tutti-benchmark', version: 1, migrations: [{ upTo: 1, migrate: withCommits }] }
+
+/** The result of `tutti bench`. */
+export const benchReportFormat: Format = { kind: 'tutti-bench-report', version: 1 }

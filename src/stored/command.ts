@@ -18,3 +18,6 @@ function withModel({ isLegacy: _, isUntyped: __, ...settings }: Plain): Plain {
 function withListOfTexts(settings: Plain): Plain {
   return typeof settings['text'] === 'string' ? { ...settings, text: [[settings['text']]] } : settings
 }
+
+/** The files through which other processes watch a running command. */
+export const driverFormat: Format = { kind: 'tutti-driver', version: 1 }

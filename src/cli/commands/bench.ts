@@ -6,6 +6,8 @@ import { replaceFile, requireWritable } from '../../base/files/replace-file.ts'
 import { loadEsbuild } from '../../base/memory/optional-packages.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import type { BenchContext, Benchmark, BenchReport, BenchRow } from '../../experiments/bench/bench.ts'
+import { benchReportFormat } from '../../stored/benchmark.ts'
+import { headOf } from '../../stored/format.ts'
 import { UnfinishedBenchmark } from '../../experiments/bench/unfinished.ts'
 import { machineInfo } from '../../engine/records/machine-info.ts'
 import { ConfigError } from '../../base/errors.ts'
@@ -69,6 +71,7 @@ export const addBench: AddCommand = (program, { output }) => {
       const rows: BenchRow[] = []
       const { versions: _, memoryBytes: __, ...machine } = machineInfo()
       const reportSoFar = (): BenchReport => ({
+        ...headOf(benchReportFormat),
         name,
         threads: benchmark.threads ?? 'as each row says',
         machine,

@@ -7,6 +7,8 @@ import { join } from 'node:path'
 import { objectIn } from '../../base/files/object-in.ts'
 import { temporaryName, writeError } from '../../base/files/replace-file.ts'
 import { readText } from '../../base/memory/machine.ts'
+import { driverFormat } from '../../stored/command.ts'
+import { headOf, upgradedIfOwn } from '../../stored/format.ts'
 import { type FolderLock, lockFile, lockFolder, readLock } from './folder-lock.ts'
 
 /** The state of a progress bar. `total` is 0 if it is unknown. */
@@ -78,7 +80,11 @@ export class DriverFolder {
   }
 
   read<Name extends keyof Files>(name: Name): Files[Name] | undefined {
-    return objectIn(readText(this.pathOf(name)) ?? '') as Files[Name] | undefined
+    const path = this.pathOf(name)
+    const found = upgradedIfOwn(driverFormat, objectIn(readText(path) ?? ''), path)
+    if (!found) return undefined
+    const { format: _format, version: _version, ...content } = found
+    return content as Files[Name]
   }
 
   /** Unlike `replaceFile`, this does not wait for the disk, because the progress is written every second. */
@@ -86,7 +92,7 @@ export class DriverFolder {
     const temporary = temporaryName(this.pathOf(name))
     try {
       mkdirSync(this.#path, { recursive: true })
-      writeFileSync(temporary, JSON.stringify(value))
+      writeFileSync(temporary, JSON.stringify({ ...headOf(driverFormat), ...value }))
       renameSync(temporary, this.pathOf(name))
     } catch (cause) {
       rmSync(temporary, { force: true })
