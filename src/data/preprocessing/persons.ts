@@ -44,7 +44,7 @@ export function personKindOf({ name, words, date, declared }: ColumnInfo, read: 
 }
 
 const kindsOf = remembered((table: Table) => table.columns.map((column, at) => personKindOf(column, () => sampleOf(table, at))))
-const ownerColumns = (table: Table): number[] => kindsOf(table).flatMap((kind, at) => (kind ? [at] : []))
+const ownerColumns = remembered((table: Table): readonly number[] => kindsOf(table).flatMap((kind, at) => (kind ? [at] : [])))
 
 /** The positions of the columns that a model does not read: the ids of persons, and texts that differ for each returning person. */
 export const personColumns = remembered((table: Table): readonly number[] => {

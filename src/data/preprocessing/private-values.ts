@@ -1,6 +1,7 @@
 import type { RowRules } from '../row-rules.ts'
 import { ignoresCase, type Table } from './table.ts'
 import { countBelow } from '../../base/count-below.ts'
+import { sortedFinite } from '../../base/sorted-finite.ts'
 import { personalValues } from './persons.ts'
 
 /** Sites have withheld their rare values already, and the rows that stand in for theirs have no true counts. */
@@ -39,7 +40,7 @@ export interface Blurrer {
 /** @param table - Rows in memory */
 export function blurrerOf(table: Table, at: number): Blurrer {
   const { words } = table.columns[at]
-  const sorted = table.read(at, 0, table.rows).filter(Number.isFinite).sort()
+  const sorted = sortedFinite(table.read(at, 0, table.rows))
   const personal = personalValues(table, [at]).get(at)!
   const isShared = (value: number, first = countBelow(sorted, value)): boolean =>
     sorted[first + fewestShown - 1] === value && !personal.has(words?.[value] ?? value)

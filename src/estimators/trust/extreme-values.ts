@@ -1,4 +1,5 @@
 /** Finds values that a wide gap separates from the others of their column, such as −999 or 9999-12-31. A long tail has no such gap. */
+import { sortedFinite } from '../../base/sorted-finite.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -92,7 +93,7 @@ const isNear = (column: SampledColumn, range: Range, value: number): boolean =>
 
 /** The range of the sample without its extreme values. */
 function usualRange(column: SampledColumn): Range | undefined {
-  const sorted = column.values.filter(Number.isFinite).sort()
+  const sorted = sortedFinite(column.values)
   const median = sorted[sorted.length >> 1]
   const others = sorted.filter((value) => value !== median)
   if (others.length < fewestValues) return undefined

@@ -17,6 +17,7 @@ import { profileFormat } from '../../stored/fit-results.ts'
 import { upgradedIfOwn } from '../../stored/format.ts'
 import { type Blurrer, blurrerOf, coarse, coarseRange } from '../../data/preprocessing/private-values.ts'
 import { personKindOf } from '../../data/preprocessing/persons.ts'
+import { sortedFinite } from '../../base/sorted-finite.ts'
 import { sumOf } from '../../base/sums.ts'
 
 /** The distribution of one column. `words` has only its most frequent categories, and none of a single row or person. */
@@ -111,7 +112,7 @@ export function profileOf(data: Dataset, unused: ReadonlySet<string> = new Set()
 }
 
 function ofNumbers({ values, key: _, ...column }: SampledColumn, range: readonly [number, number], { number }: Blurrer): ColumnProfile {
-  const sorted = values.filter(Number.isFinite).sort()
+  const sorted = sortedFinite(values)
   const deciles = Array.from({ length: numberBins - 1 }, (_unused, at) => sorted[Math.floor(((at + 1) * sorted.length) / numberBins)])
   // The edges lie slightly above the values, so that a value stays in its bin if it is read with another precision.
   const edges =
