@@ -63,6 +63,9 @@ export class ParquetNumbers {
   #left = 0
   /** Number of values that are still to be passed over. */
   #unwanted = 0
+  /** The place of the chunk in its file, and the number of its next value. The number is NaN after a failed read. */
+  #start = -1
+  #position = Number.NaN
 
   /** The address space that a column needs, in bytes. */
   static sizeBytes(chunks: readonly ColumnMetaData[]): number {
@@ -87,12 +90,19 @@ export class ParquetNumbers {
     return packed <= this.#packed.length && unpacked + slackBytes <= this.#page.length
   }
 
-  /** Continues with the column chunk of the next row group, from its value `first` on. */
-  load(file: FileBytes, chunk: ColumnMetaData, first = 0): void {
-    this.#unwanted = first
+  /**
+   * Continues with the column chunk of the next row group, from its value `first` on.
+   * @param isSameFile - Whether the last chunk came from this file. A later part of that chunk then needs no page a second time
+   */
+  load(file: FileBytes, chunk: ColumnMetaData, first: number, isSameFile: boolean): void {
+    const goesOn = isSameFile && startOf(chunk) === this.#start && first >= this.#position
+    this.#unwanted = goesOn ? this.#unwanted + first - this.#position : first
+    this.#position = first
     this.#file = file
+    if (goesOn) return
+    this.#start = startOf(chunk)
     this.#codec = chunk.codec
-    this.#next = startOf(chunk)
+    this.#next = this.#start
     this.#end = this.#next + Number(chunk.total_compressed_size)
     this.#ahead = this.#window.subarray(0, 0)
     this.#left = 0
@@ -101,6 +111,8 @@ export class ParquetNumbers {
 
   /** Writes the next `count` values to the cells from `at` on. @throws {Error} if the column is damaged */
   async read(cells: Float64Array, at: number, count: number): Promise<void> {
+    const end = this.#position + count
+    this.#position = Number.NaN
     for (let done = 0; done < count;) {
       while (this.#left === 0) await this.#nextPage()
       requirePage(this.#left > 0)
@@ -110,6 +122,7 @@ export class ParquetNumbers {
       if (this.#unwanted > 0) this.#unwanted -= part
       else done += part
     }
+    this.#position = end
   }
 
   /** Reads at least `sizeBytes` bytes from `#next` on, or all remaining bytes of the chunk. */

@@ -60,7 +60,13 @@ interface Decoders {
 
 /** Reuses the decoders across the files of a table, because new pages are slow. */
 export class ParquetBuffers implements Disposable {
+  /** Whether they serve only the splits of one file. */
+  readonly hasOneFile: boolean
   readonly #byTypes = new Map<string, Decoders>()
+
+  constructor({ hasOneFile = false } = {}) {
+    this.hasOneFile = hasOneFile
+  }
 
   decodersFor(columns: readonly Column[], blockRows: number): Decoders {
     let [bytes, textBytes, packedBytes] = [0, 0, 0]
@@ -110,6 +116,7 @@ export class ParquetTable {
   readonly #file: FileBytes
   readonly #metadata: FileMetaData
   readonly #columns: readonly Column[]
+  readonly #byName: ReadonlyMap<string, Column>
 
   private constructor(file: FileBytes, metadata: FileMetaData, durations: ReadonlyMap<string, TimeUnit>) {
     // Some writers leave the total in the footer at 0.
@@ -130,6 +137,7 @@ export class ParquetTable {
         return chunk
       }),
     }))
+    this.#byName = new Map(this.#columns.map((column) => [column.name, column]))
     // hyparquet converts decimals to float64, but leaves the values of a column without a type as they are.
     for (const { element } of this.#columns.filter(({ isLongInteger, isInterval }) => isLongInteger || isInterval)) {
       delete element.converted_type
@@ -142,7 +150,7 @@ export class ParquetTable {
     const names = parquetSchema(metadata).children.map(({ element }) => element.name)
     const counts = metadata.row_groups.map(({ num_rows: rows }) => Number(rows))
     if (!counts.every(kinds.wholeNumber.fits) || !names.every(kinds.text.fits)) throw new Error('a damaged footer')
-    const twice = names.find((name, place) => names.indexOf(name) !== place)
+    const twice = [...Map.groupBy(names, (name) => name)].find(([, equal]) => equal.length > 1)?.[0]
     if (twice !== undefined) throw new Error(`several columns with the name ${twice}`)
     return new ParquetTable(file, metadata, await durationsIn(metadata))
   }
@@ -158,7 +166,7 @@ export class ParquetTable {
 
   /** The order of a column of dates or times. Undefined for other columns. */
   dayOrder(name: string): DateOrder | undefined {
-    const { element, timeUnit: unit, isInterval } = this.#columns.find((column) => column.name === name)!
+    const { element, timeUnit: unit, isInterval } = this.#byName.get(name)!
     if (unit || isInterval) return 'time'
     const { type, converted_type: converted = '', logical_type: logical } = element
     return /^(DATE|TIMESTAMP)/.test(converted) || /^(DATE|TIMESTAMP)$/.test(logical?.type ?? '') || type === 'INT96' ? 'year' : undefined
@@ -166,7 +174,7 @@ export class ParquetTable {
 
   /** Whether a column has texts. Old writers store them as unmarked bytes. */
   isText(name: string): boolean {
-    const { element, isLongInteger, isInterval } = this.#columns.find((column) => column.name === name)!
+    const { element, isLongInteger, isInterval } = this.#byName.get(name)!
     const { type = '', converted_type: converted, logical_type: logical } = element
     return (
       type.endsWith('BYTE_ARRAY') && !isLongInteger && !isInterval && /^(UTF8|STRING|ENUM|UUID|)$/.test(converted ?? logical?.type ?? '')
@@ -197,7 +205,7 @@ export class ParquetTable {
     check: () => void,
     range = this.rowsOf(undefined),
   ): AsyncGenerator<Omit<ColumnBlock, 'path'>> {
-    const columns = names.map((name) => this.#columns.find((column) => column.name === name)!)
+    const columns = names.map((name) => this.#byName.get(name)!)
     const blockRows = Math.max(2048, Math.min(columnValues, Math.floor(blockValues / names.length)))
     const { cells, numbers, texts } = buffers.decodersFor(columns, blockRows)
     let next = 0
@@ -209,7 +217,9 @@ export class ParquetTable {
       const needed = columns.filter((_, c) => !wanted.ignored?.has(c)).map(({ chunks }) => bytesOfChunk(chunks[g]))
       // Before the column types are known, the caller may need only the first rows.
       this.#file.expect?.(needed, wanted.ignored !== undefined && rows - before === next - first)
-      for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g], before)
+      // The pool may forget the texts of a page.
+      for (const [c, column] of columns.entries())
+        numbers[c]?.load(this.#file, column.chunks[g], before, buffers.hasOneFile && !cells.pooled!.has(c))
       texts?.makeRoom([...cells.pooled!].reduce((sum, c) => sum + Number(columns[c].chunks[g].total_uncompressed_size), 0))
       for (let start = before, end = 0; start < rows; start = end) {
         check()

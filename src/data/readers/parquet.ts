@@ -7,6 +7,7 @@ import { openFileBytes } from '../files/file-bytes.ts'
 import { faultAt } from '../files/file-fault.ts'
 import { totalBytes } from '../files/part-files.ts'
 import type { ReadContext } from '../read-context.ts'
+import { thisWorker } from '../splits/this-worker.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { indexNames, indexNote } from './pandas-index.ts'
 import { Parts } from './parts.ts'
@@ -54,7 +55,11 @@ async function readParquet(
 ): Promise<Dataset> {
   // The decoder is loaded on demand, because other formats do not need it.
   const { ParquetBuffers, ParquetTable } = await import('./parquet-table.ts')
-  using buffers = new ParquetBuffers()
+  const piece = pieceOf(context.split)
+  // A split of a wide table is shorter than a page, so a worker keeps its pages for its next split of this file.
+  const [kept, key] = [piece && thisWorker.kept, JSON.stringify({ ...piece, start: 0, end: 0 })]
+  const buffers = kept?.take<InstanceType<typeof ParquetBuffers>>(key) ?? new ParquetBuffers({ hasOneFile: kept !== undefined })
+  using _ = kept ? { [Symbol.dispose]: () => kept.leave(key, buffers) } : buffers
   const check = (): void => throwIfAborted(context.signal, `data: reading ${basename(path)}`)
   const progress = { phase: 'read', name: basename(path), unit: 'bytes', total: totalBytes(parts.files) } as const
   // A call for a few rows, such as an early check of the memory, needs only the first block.
@@ -66,7 +71,7 @@ async function readParquet(
       const table = await ParquetTable.open(file)
       const index = indexNames(table.note('pandas'), options)
       const names = table.names.filter((name) => !index.includes(name))
-      const range = table.rowsOf(pieceOf(context.split))
+      const range = table.rowsOf(piece)
       return {
         rows: range.end - range.start,
         width: names.length,

@@ -1,3 +1,4 @@
+import type { KeptForCall } from './kept-for-call.ts'
 import { SplitStore } from './split-store.ts'
 
 /** The place of a worker on its host, which decides its GPU. */
@@ -15,6 +16,8 @@ export const thisWorker = {
   /** Only set on MPI. */
   place: undefined as DevicePlace | undefined,
   store: new SplitStore(),
+  /** Undefined on the driver. */
+  kept: undefined as KeptForCall | undefined,
   /** Sends a question to the driver. Undefined on the driver. */
   ask: undefined as ((question: unknown) => Promise<unknown>) | undefined,
 }

@@ -124,7 +124,13 @@ export async function runAndScore(
     await using scoredModel = choice.device === 'gpu' ? watchValues(model) : model
     scored = await workload.scoreModel(scoredModel, dataset.test!, finished)
   }
-  if (workload.kind === 'deep' && workload.judge && trained && summary.status === 'done' && !isTooLargeForOne(trained, systemOf(workload, options))) {
+  if (
+    workload.kind === 'deep' &&
+    workload.judge &&
+    trained &&
+    summary.status === 'done' &&
+    !isTooLargeForOne(trained, systemOf(workload, options))
+  ) {
     await using copy = new TrainedModel(trained.model, trained.values, trained.table)
     scored = { ...scored, ...present({ judgement: await workload.judge(copy, await scoringDevice(config)) }) }
   }

@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
+import { KeptForCall } from '../../data/splits/kept-for-call.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
 import { usageNow } from '../../fabric/launchers/usage.ts'
@@ -17,12 +18,14 @@ export class TaskServer {
   readonly #asked: ((answer: Outcome) => void)[] = []
   #work = Promise.resolve()
   #isClosed = false
+  readonly #kept = new KeptForCall()
 
   /** @param share - The worker's share of its process, or 0 in that of the driver */
   constructor(id: number, share: number, send: (message: FromWorker) => void) {
     this.#send = send
     this.#share = share
     thisWorker.id = id
+    thisWorker.kept = this.#kept
     thisWorker.ask = (question) => this.#ask(question)
     askDriverWith(thisWorker.ask)
     forwardWarnings((text) => send({ type: 'warning', text }))
@@ -47,6 +50,7 @@ export class TaskServer {
         return
       case 'end':
         this.#calls.delete(message.call)
+        this.#work = this.#work.then(() => this.#kept[Symbol.dispose]())
         return
       case 'answer':
         this.#asked.shift()?.(message)

@@ -21,6 +21,7 @@ import { take } from '../../rows/take.ts'
 import type { RowsQuestion } from '../../splits/answer-worker.ts'
 import { RecipeFollower } from '../../splits/follow-recipe.ts'
 import { rootOf } from '../../splits/holders.ts'
+import { KeptForCall } from '../../splits/kept-for-call.ts'
 import type { KeptRecipe } from '../../splits/kept-split.ts'
 import { plainRows } from '../../splits/plain-rows.ts'
 import { thisWorker } from '../../splits/this-worker.ts'
@@ -124,6 +125,16 @@ it.each(['excel.csv', 'jsonl', 'parquet'])('merges every kind of column in %s', 
   const { alone, inSplits, isKept } = await bothWays(write(format, { ...features, y: targets['lateClass'] }), usual)
   expect(inSplits).toEqual(alone)
   expect(isKept).toBe(true)
+})
+
+it('goes on within the pages of Parquet that a worker has kept', async () => {
+  using kept = new KeptForCall()
+  using _ = { [Symbol.dispose]: () => Object.assign(thisWorker, { kept: undefined }) }
+  thisWorker.kept = kept
+  const left = vi.spyOn(kept, 'leave')
+  const { alone, inSplits } = await bothWays(write('parquet', { ...features, y: targets['lateClass'] }), usual)
+  expect(inSplits).toEqual(alone)
+  expect(left.mock.calls.length).toBeGreaterThan(2)
 })
 
 it.each([
