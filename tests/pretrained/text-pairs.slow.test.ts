@@ -188,7 +188,9 @@ it('a table of pairs trains a translator', async () => {
   const out = await run('translator', write('sentences.csv', repeated(rows)), ...flags)
   expect(textsOf(await json('predict', out, write('new.csv', rows)))).toEqual(Object.values(sentences))
   expect((await evaluate(out, join(root, 'new.csv'))).bleu).toBeCloseTo(100)
-  expect((await json('run', '--resume', out, '--steps', '61')).bleu).toBeCloseTo(100)
+  expect(await json('run', '--resume', out, '--steps', '61')).not.toHaveProperty('bleu')
+  await run('scored', join(root, 'sentences.csv'), ...flags, '--split', 'random')
+  expect((await json('run', '--resume', join(root, 'scored'), '--steps', '61')).bleu).toBeCloseTo(100)
   await run('further', join(root, 'sentences.csv'), '--model', out, '--steps', '1')
 })
 
