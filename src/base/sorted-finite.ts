@@ -1,4 +1,4 @@
-/** The finite values in rising order. A typed array sorts many times faster than it filters. */
+/** The finite values in rising order. */
 export function sortedFinite(values: Float64Array): Float64Array {
   const sorted = values.toSorted()
   const first = sorted.findIndex(Number.isFinite)

@@ -63,6 +63,11 @@ describe('a table of paths', () => {
     expect((await open(folder, 'p*.csv')).rows).toEqual(['1.wav yes', '2.wav no'])
   })
 
+  it('keeps the transcript None, also if the task is guessed', async () => {
+    const folder = folderWith('1.wav 2.wav', { 'a.csv': 'path,sentence\n1.wav,go on\n2.wav,None\n' })
+    expect((await open(folder, 'a.csv')).rows).toEqual(['1.wav go on', '2.wav None'])
+  })
+
   it('reads NA as a missing label, and 7.0 as 7', async () => {
     expect((await open(folderWith('1.wav', { 'a.csv': 'path,y\n1.wav,NA\n1.wav,7.0\n' }), 'a.csv')).rows).toEqual(['1.wav 7'])
   })

@@ -74,9 +74,6 @@ export function correlationWithin(rows: readonly number[], keys: Float64Array, l
 
 /** The rows of each key that several of them have. */
 export function repeatedKeys(rows: readonly number[], keys: Float64Array): number[][] {
-  // Most columns of measures repeat no value, which sorting shows much faster than grouping.
-  const sorted = keys.toSorted()
-  if (!sorted.some((key, at) => key === sorted[at + 1])) return []
   return [...Map.groupBy(rows, (row) => keys[row])].flatMap(([key, group]) => (group.length > 1 && !Number.isNaN(key) ? [group] : []))
 }
 

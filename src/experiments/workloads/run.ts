@@ -16,7 +16,7 @@ import { findSystem } from '../../systems/index.ts'
 import type { Job } from '../../engine/job/job.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
 import { isMapped } from '../../base/memory/mapped.ts'
-import { warningScope } from '../../base/warn.ts'
+import { note, warningScope } from '../../base/warn.ts'
 import { runFit, type FitSpec, planFit, stateArray, withoutRowResults } from '../../run/fit.ts'
 import { type Described, runConfig } from '../../run/launch/run-config.ts'
 import { automatic, type RunOptions, type TrainSpec } from '../../run/options/spec.ts'
@@ -124,13 +124,10 @@ export async function runAndScore(
     await using scoredModel = choice.device === 'gpu' ? watchValues(model) : model
     scored = await workload.scoreModel(scoredModel, dataset.test!, finished)
   }
-  if (
-    workload.kind === 'deep' &&
-    workload.judge &&
-    trained &&
-    summary.status === 'done' &&
-    !isTooLargeForOne(trained, systemOf(workload, options))
-  ) {
+  const mayJudge = workload.kind === 'deep' && workload.judge && trained && summary.status === 'done'
+  if (mayJudge && isTooLargeForOne(trained, systemOf(workload, options))) {
+    note('the model is split among the workers, so the run gives no verdict (tutti evaluate gives one, and loads the whole model)')
+  } else if (mayJudge) {
     await using copy = new TrainedModel(trained.model, trained.values, trained.table)
     scored = { ...scored, ...present({ judgement: await workload.judge(copy, await scoringDevice(config)) }) }
   }

@@ -42,9 +42,9 @@ export function ffmpegInto<Result>(
 }
 
 /** Refuses a recording whose header states more samples than ffmpeg may decode. */
-export async function requireShortSound(content: Uint8Array, place: Place, signal?: AbortSignal): Promise<void> {
+export async function requireShortSound(content: Uint8Array, place: Place): Promise<void> {
   const asked = ['-select_streams', 'a:0', '-show_entries', 'stream=channels,sample_rate:format=duration', '-of', 'json']
-  const { streams, format } = JSON.parse(await runOn(content, place, ['ffprobe', ...inputFlags, ...asked], text, signal)) as Header
+  const { streams, format } = JSON.parse(await runOn(content, place, ['ffprobe', ...inputFlags, ...asked], text)) as Header
   if (4 * streams[0].channels * Number(streams[0].sample_rate) * Number(format.duration) > mostBytes) throw tooLong(place)
 }
 
@@ -59,7 +59,7 @@ async function runOn<Result>(
   place: Place,
   [program, ...flags]: readonly string[],
   read: Reader<Result>,
-  signal: AbortSignal | undefined,
+  signal?: AbortSignal,
 ): Promise<Result> {
   async function decode(): Promise<Result> {
     const child = spawn(program, flags, { signal, killSignal: 'SIGKILL' })

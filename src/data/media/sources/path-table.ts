@@ -99,7 +99,10 @@ function collectionOf(given: Table, column: string, options: SourceOptions): Col
   const input = inputOf(kindOfColumn(table, column) ?? inputNameOf(filledCells(table, column).find(inputNameOf)!)!, options)
   const { fileAt, times } = filesWithSpans(table, column, input, options)
   const targetColumn = targetColumnOf(table, [column, ...times], options)
-  const labels = labelsOf(table.columns.get(targetColumn)!, options)
+  const cells = table.columns.get(targetColumn)!
+  // A transcript may be a word such as None, so the task is guessed before the missing labels.
+  const isText = !options.task && taskOf(cells.filter(Boolean), input) === 'text'
+  const labels = labelsOf(cells, isText ? { ...options, task: 'text' } : options)
   const rows = upTo(table.places.length).filter((row) => labels[row])
   if (rows.length === 0) throw new DataError(faultText(`data: ${name} has no labels`, `some in ${targetColumn}`, 'none', 'name the target'))
   if (rows.length < table.places.length) note(`${name}: leaving out ${counted(table.places.length - rows.length, 'row')} without a target`)
@@ -122,7 +125,7 @@ function collectionOf(given: Table, column: string, options: SourceOptions): Col
       ...fileAt(row),
       ...(maskAt ? { mask: maskAt(row) } : { label: target === 'values' ? numberText(labels[row], table.places[row]) : labels[row] }),
       ...(groups && { group: groups[row] ?? '' }),
-      ...(others.length > 0 && { cells: Object.fromEntries(others.map(([other, cells]) => [other, cells[row] ?? ''])) }),
+      ...(others.length > 0 && { cells: Object.fromEntries(others.map(([other, own]) => [other, own[row] ?? ''])) }),
     }),
   )
   return { name, input, target, column, targetColumn, examples }

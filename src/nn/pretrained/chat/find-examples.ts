@@ -55,7 +55,7 @@ export function learnsAnswers(trained: Parameters<typeof generates>[0], rows: Da
 }
 
 /** Whether the target of the rows needs a new head, although it has the usual name of answers. */
-export const hasLabels = (text: TextJSON, rows: Dataset): boolean =>
+const hasLabels = (text: TextJSON, rows: Dataset): boolean =>
   mayBeLabels(text, rows.targetName) && areLabels(columnTexts(rows, rows.targetName!))
 
 /** Whether a language model learns to write the answers of the rows, instead of getting a head for them. */
