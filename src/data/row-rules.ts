@@ -42,6 +42,8 @@ export interface RowRules {
   readonly weighsPixels: boolean
   /** Whether a new network also reads a band such as infrared. */
   readonly readsFurtherBand: boolean
+  /** Whether workers that step alone with few rows get a lower learning rate. */
+  readonly lowersLoneRate: boolean
 }
 
 /** The rules of a new run. To add one, also give its former value to stored runs, in `stored/row-rules.ts`. */
@@ -67,4 +69,5 @@ export const usualRowRules: RowRules = {
   splitsLabels: true,
   weighsPixels: true,
   readsFurtherBand: true,
+  lowersLoneRate: true,
 }

@@ -22,6 +22,7 @@ export const rulesOf050 = {
   splitsLabels: false,
   weighsPixels: false,
   readsFurtherBand: false,
+  lowersLoneRate: false,
 }
 
 export const rulesOf040 = {

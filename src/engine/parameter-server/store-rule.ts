@@ -3,7 +3,7 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import type { Replica } from '../buffers/buffers.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
-import type { StoreRule, StoreSpec } from '../program/program.ts'
+import type { ElasticRule, StoreRule, StoreSpec } from '../program/program.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
 /** The update rule of the parameter server: the Program's own rule, or else the optimiser of the run. */
@@ -21,20 +21,33 @@ export type RateAt = (update: number) => number
 
 /**
  * Returns a function that applies the rule to the elements `[start, end)` of the server's parameters. The `elastic` rule also changes
- * `pushed`, by the opposite amount. `update` is the number of the update, from 1.
+ * `pushed`. `update` is the number of the update, from 1, and `missed` counts the updates since the last push of the same worker.
  */
 export function storeUpdate(kernels: Kernels, rule: StoreRule, layout: ParameterLayout, { parameters, slots }: Replica, rateAt: RateAt) {
-  return (pushed: F32, start: number, end: number, update: number): void => {
-    if (rule.kind === 'elastic') pullTogether(kernels, rule.rate, pushed.subarray(start, end), parameters.subarray(start, end))
+  return (pushed: F32, start: number, end: number, update: number, missed: number): void => {
+    if (rule.kind === 'elastic')
+      pullTogether(kernels, elasticRates(rule, missed), pushed.subarray(start, end), parameters.subarray(start, end))
     else applyRule(kernels, rule, layout, parameters, pushed, slots, rateAt(update), update, start, end)
   }
 }
 
-/** d = α(x − x̃); x ← x − d; x̃ ← x̃ + d. This needs no array for d, because the new x is the new x̃ + (1 − 2α)(old x − old x̃). */
-function pullTogether(kernels: Kernels, alpha: number, x: F32, center: F32): void {
+interface ElasticRates {
+  readonly ofCenter: number
+  readonly ofWorker: number
+}
+
+/** A worker that is twice as late as allowed counts half, and is pulled as by two exchanges. */
+function elasticRates({ rate, lateAfter = Infinity }: ElasticRule, missed: number): ElasticRates {
+  if (missed <= lateAfter) return { ofCenter: rate, ofWorker: rate }
+  const lateness = missed / lateAfter
+  return { ofCenter: rate / lateness, ofWorker: 1 - (1 - rate) ** lateness }
+}
+
+/** This needs no array for d = x − x̃, because the new x is the new x̃ plus the part of d that neither side has covered. */
+function pullTogether(kernels: Kernels, { ofCenter, ofWorker }: ElasticRates, x: F32, center: F32): void {
   kernels.axpy(-1, center, x)
-  kernels.axpy(alpha, x, center)
-  kernels.scale(1 - 2 * alpha, x)
+  kernels.axpy(ofCenter, x, center)
+  kernels.scale(1 - (ofCenter + ofWorker), x)
   kernels.axpy(1, center, x)
 }
 

@@ -44,6 +44,8 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   const waiting = new Map<number, number>()
   /** The number of updates so far. It is -1 until the first push. */
   let applied = -1
+  /** The number of updates since the last push of each worker. */
+  const missed = new Int32Array(worldSize)
   const tailSum = new Float32Array(tailLength)
   const book = memory.turns && new TurnBook(job, worldSize, memory.turns)
   let open = 2 * worldSize
@@ -86,7 +88,10 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     const isLate = isSum && clock <= applied
     if (!isLate) memory.clocks[worker] = clock
     if (isSum && !isLate) return makeStep(clock)
-    if (!isSum) update(values)
+    if (!isSum) {
+      update(values, missed[worker]!)
+      for (const other of workers) missed[other] = other === worker ? 0 : missed[other]! + 1
+    }
     // With the `elastic` rule, the updated push is the reply, so its buffer stays in use until `answer` has copied it.
     if (rule.kind !== 'elastic') pushes[worker] = nextPush(worker)
   }
@@ -99,7 +104,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     const sums = gradients.map((values) => values.subarray(tailAt))
     sumPushes(kernels, sums[0] as F32, sums, tail.share, worldSize)
     tailSum.set((sums[0] as F32).subarray(0, tailLength))
-    update(gradients[0] as F32)
+    update(gradients[0] as F32, 0)
     // The step counts as done for late workers, too.
     memory.clocks.fill(clock)
     for (const worker of taken) pushes[worker] = nextPush(worker)
@@ -152,8 +157,8 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     }
   }
 
-  function update(message: F32): void {
-    applyRule(message.subarray(head), 0, memory.parameters.length, ++applied)
+  function update(message: F32, numMissed: number): void {
+    applyRule(message.subarray(head), 0, memory.parameters.length, ++applied, numMissed)
   }
 }
 

@@ -111,6 +111,8 @@ export class PassiveStore implements StoreClient {
   readonly #book: TurnBook | undefined
   /** The clock of the last reply. */
   #repliedAt = -1
+  /** The number of the update that this rank's last push made. */
+  #lastUpdate = 0
   lead = 0
 
   constructor(rank: RankEnvironment, memory: PassiveStoreMemory, job: TrainJob, kernels: Kernels, rateAt: RateAt) {
@@ -144,11 +146,13 @@ export class PassiveStore implements StoreClient {
       yield* this.#locked(0, () => this.#take(clock))
     } else {
       const update = Atomics.add(this.#control, appliedWord, 1) + 1
+      const missed = update - 1 - this.#lastUpdate
+      this.#lastUpdate = update
       for (let shard = 0; shard < this.#spec.shards; shard++) {
         // Each rank starts at a different shard, to avoid contention.
         const turn = (shard + rank) % this.#spec.shards
         const { start, end } = blockRange(this.#layout.length, this.#spec.shards, turn)
-        yield* this.#locked(turn, () => this.#update(pushed, start, end, update))
+        yield* this.#locked(turn, () => this.#update(pushed, start, end, update, missed))
       }
       Atomics.store(this.#clocks, rank, clock)
     }
@@ -207,12 +211,13 @@ export class PassiveStore implements StoreClient {
 
   adopt({ parameters, slots, clocks }: StoreState): void {
     const { state } = this.#memory
+    this.#lastUpdate = this.#isSum ? (clocks[0] as number) : clocks.reduce((sum, clock) => sum + clock, 0)
     if (this.#rank.rank !== 0) return
     this.#book?.open(clocks[0] as number)
     for (const [each, clock] of clocks.entries()) Atomics.store(this.#clocks, each, clock)
     state.parameters.set(parameters.subarray(0, state.parameters.length))
     for (const [index, slot] of slots.entries()) state.slots[index]?.set(slot)
-    Atomics.store(this.#control, appliedWord, this.#isSum ? (clocks[0] as number) : clocks.reduce((sum, clock) => sum + clock, 0))
+    Atomics.store(this.#control, appliedWord, this.#lastUpdate)
   }
 
   *close(): RankTask {}
@@ -255,7 +260,7 @@ export class PassiveStore implements StoreClient {
     sumPushes(this.#kernels, sum, taken, length + tail.share, gradients.length)
     // The tail (loss, stop, save) is returned with the parameters.
     this.#kernels.copy(sum.subarray(length), state.parameters.subarray(length))
-    this.#update(sum, 0, length, clock)
+    this.#update(sum, 0, length, clock, 0)
     // The step counts as done for late ranks, too.
     this.#clocks.fill(clock)
     Atomics.store(this.#control, appliedWord, clock)

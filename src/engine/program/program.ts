@@ -64,8 +64,16 @@ export interface StoreSpec {
   readonly turns?: { readonly steps: number; readonly anyPart: boolean }
 }
 
-/** An optimiser with its own learning rate, or the atomic elastic update d = rate·(pushed − store), store += d, pushed −= d. */
-export type StoreRule = OptimizerSpec | { readonly kind: 'elastic'; readonly rate: number }
+/** The atomic update d = rate·(pushed − store), store += d, pushed −= d. */
+export interface ElasticRule {
+  readonly kind: 'elastic'
+  readonly rate: number
+  /** If the store has had more updates since a worker's last push, the worker is late. It then counts less, and catches up. */
+  readonly lateAfter?: number
+}
+
+/** An optimiser with its own learning rate, or the elastic update. */
+export type StoreRule = OptimizerSpec | ElasticRule
 
 /** An additional flat array, with the layout of the parameters. */
 export interface ArraySpec {

@@ -38,6 +38,8 @@ import { present } from '../../base/present.ts'
 import { initialBackend, intraOpThreadsOf } from './backend.ts'
 import { buildProgram } from './build-program.ts'
 import { warn } from '../../base/warn.ts'
+import { rowRulesOf } from '../launch/same-rows.ts'
+import { loneOptimizer } from './lone-rate.ts'
 import { stateDictWarnings } from '../../nn/state-dict.ts'
 import { checkBatch, checkCombination, type Training } from './check-combination.ts'
 import { checkRows } from './check-rows.ts'
@@ -183,7 +185,7 @@ type ScaledRecipe = Recipe & { readonly workers: number }
  * run must keep its global batch, so it scales them for the workers with which it began.
  */
 export function recipeOf(
-  system: Pick<DeepSystem, 'recipe'>,
+  system: Pick<DeepSystem, 'recipe' | 'stepsAlone'>,
   spec: Pick<TrainSpec, 'optimizer' | 'globalBatchSize' | 'schedule' | 'data' | 'resume'>,
   options: Readonly<Record<string, unknown>>,
   workers: number,
@@ -194,11 +196,12 @@ export function recipeOf(
     schedule: () => spec.schedule ?? { kind: 'constant' },
   }
   const scaled = (workers: number): ScaledRecipe => ({ ...given, ...system.recipe?.(given, options as never, workers), workers })
-  const saved = system.recipe && resumedManifest(spec)
-  if (saved === undefined) return scaled(workers)
-  const first = scaled(saved.state.recipeWorkers as number)
+  const saved = (system.recipe ?? system.stepsAlone) ? resumedManifest(spec) : undefined
+  const first = saved && scaled(saved.state.recipeWorkers as number)
   // The user may have adapted `globalBatchSize` to the new number of workers.
-  return first.globalBatchSize === saved.state.globalBatchSize ? first : scaled(workers)
+  const recipe = first && first.globalBatchSize === saved.state.globalBatchSize ? first : scaled(workers)
+  const isLowered = system.stepsAlone && rowRulesOf(spec.resume).lowersLoneRate
+  return isLowered ? { ...recipe, optimizer: loneOptimizer(recipe, recipe.workers) } : recipe
 }
 
 function resumedManifest(spec: Pick<TrainSpec, 'resume'>): CheckpointManifest | undefined {

@@ -11,6 +11,7 @@ import { withServer } from './parts/server-program.ts'
  */
 export const eamsgd = defineSystem({
   ...withServer,
+  stepsAlone: true,
   id: 'eamsgd',
   title: 'Elastic averaging SGD with momentum',
   summary: 'Like easgd-async, with Nesterov momentum on each worker.',

@@ -2,7 +2,7 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { nn, optim, schedule, type TrainRun, type TrainSpec, train } from '../../../dist/index.js'
+import { nn, optim, schedule, runWorkload, type TrainRun, type TrainSpec, train } from '../../../dist/index.js'
 import { hasMpi } from '../../contracts/built.ts'
 import { release, slow, slowExcept } from '../../slow.ts'
 import { distance, flat, run, waveform } from '../small-run.ts'
@@ -50,6 +50,43 @@ describe('asynchronous systems', () => {
     const rest = await run({ ...spec, fabric: 'virtual', workers: 2, until: { steps: 50 }, resume: spec.out, ...slowed(1) })
     expect(total(batchesOf(rest))).toBe(2 * 24)
     expect(scoredSteps(rest)).toEqual([12, 24, 26, 36, 48, 50])
+  })
+})
+
+describe('the defaults keep the score', () => {
+  const scoreOf = async (options: object) => {
+    const { summary } = await runWorkload('mlp/waveform', { fabric: 'virtual', until: { steps: 200 }, ...options })
+    return summary.finalMetric
+  }
+
+  // The slow worker delivers its first result when the other has finished the run, or has reached the bound of staleness.
+  it.each(['easgd-async', 'eamsgd', 'asp', 'ssp', 'downpour', 'backup'])(
+    'of %s with the worst staleness',
+    slowExcept(0),
+    async (system) => {
+      for (const rank of [0, 1]) expect(await scoreOf({ system, workers: 2, ...slowed(rank, 10_000) })).toBeGreaterThan(0.835)
+    },
+  )
+
+  it.each(['easgd', 'easgd-async', 'eamsgd', 'diloco', 'avg1', 'local', 'detsgrad'])(
+    'of %s with two rows for each worker',
+    release,
+    async (system) => {
+      expect(await scoreOf({ system, workers: 32 })).toBeGreaterThan(0.78)
+    },
+  )
+
+  it('after a resume on fewer workers, which keeps the lowered learning rate', slow, async () => {
+    const spec = {
+      system: 'local',
+      fabric: 'virtual',
+      globalBatchSize: 16,
+      optimizer: optim.sgd({ learningRate: 0.1 }),
+      out: folder(),
+    } as const
+    const first = await run({ ...spec, workers: 8, until: { steps: 4 } })
+    const rest = await run({ ...spec, workers: 2, until: { steps: 8 }, resume: spec.out })
+    for (const { config } of [first, rest]) expect(config.options).toMatchObject({ optimizer: { learningRate: 0.05 } })
   })
 })
 

@@ -3,7 +3,7 @@ import type { Instruction, Program } from '../../../engine/program/program.ts'
 import { dataParallel } from './metadata.ts'
 
 /** The metadata of the systems whose workers train their own replicas between exchanges. */
-export const ownReplicas = { ...dataParallel, rung: 'metric', evaluates: 'the average of the replicas' } as const
+export const ownReplicas = { ...dataParallel, rung: 'metric', evaluates: 'the average of the replicas', stepsAlone: true } as const
 
 /** A Program in which each worker learns from the mean gradient of its own rows. By default, it evaluates the average of the replicas. */
 export function localProgram(context: BuildContext, options: Partial<TrainingOptions>, ...step: Instruction[]): Program {
