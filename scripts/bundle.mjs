@@ -163,7 +163,9 @@ export async function bundle(dist) {
       checks: { ineffectiveDynamicImport: false },
     })
     const codeIn = (folders) => code.map(compiledName).filter((name) => folders.test(name))
-    const tasks = ['run/tasks/task-thread.js', 'data/splits/split-runner.js', ...codeIn(/^data|study|free-on-hosts/)]
+    // Tasks that apply a model load the whole package. Until then, a worker starts faster and collects its garbage faster without it.
+    const withoutModels = /^data|^estimators\/(?!call-task|trust\/score-splits)|free-on-hosts/
+    const tasks = ['run/tasks/task-thread.js', 'data/splits/split-runner.js', ...codeIn(withoutModels)]
     const groups = [{ name: fileByPrograms({ ...programs, code: codeIn(/^systems/), tasks }, begins), debugName: 'programs' }]
     const { output } = await joined.generate({
       format: 'esm',

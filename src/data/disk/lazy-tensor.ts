@@ -6,6 +6,7 @@
  * A lazy tensor has `values` like any other. The first access loads all rows, and the tensor is an ordinary one from then on. So code
  * that must work on large data uses `blocks.ts` and `shape` instead.
  */
+import { blockArray } from './block-arrays.ts'
 import { MemoryError } from '../../base/errors.ts'
 import { arrayConstructor, bytesPerElement, type DType, type NumericArray } from '../../base/memory/dtype.ts'
 import { requireRowMemory } from '../../base/memory/machine.ts'
@@ -86,7 +87,7 @@ export function denseRows(
   let buffer: NumericArray | undefined
   let held: RowRange | undefined
   const read = (start: number, end: number): Tensor => {
-    buffer ??= emptyArray(dtype, blockRows * width)
+    buffer ??= blockArray(dtype, blockRows * width, () => (buffer = held = undefined))
     const values = buffer.subarray(0, (end - start) * width)
     if (held?.start !== start || held.end !== end) {
       held = undefined

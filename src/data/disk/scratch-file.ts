@@ -5,6 +5,7 @@
 import { close, closeSync, ftruncateSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { collectBlocks } from '../../base/memory/collect-garbage.ts'
 import { MemoryError } from '../../base/errors.ts'
 import { formatBytes } from '../../base/text/format.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -66,6 +67,7 @@ export class ScratchFile {
 
   /** @param position - In bytes (default: the end of the file) @throws {MemoryError} if the disk is full */
   write(values: ArrayBufferView, position = this.#sizeBytes): void {
+    collectBlocks()
     try {
       for (let done = 0; done < values.byteLength;) done += writeSync(this.ref.fd, nextBytes(values, done), 0, undefined, position + done)
     } catch (error) {
@@ -86,6 +88,7 @@ export class ScratchFile {
 
   /** Fills `into` with the bytes from `position` on. */
   read(into: ArrayBufferView, position: number): void {
+    collectBlocks()
     readScratch(this.ref, into, position)
   }
 

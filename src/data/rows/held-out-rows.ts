@@ -1,4 +1,5 @@
 /** Finds the rows that a split by time or by groups holds out. */
+import { GroupCounter, type GroupSizes } from './group-counter.ts'
 import { permutation } from '../../base/rng.ts'
 import { sumOf } from '../../base/sums.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
@@ -29,13 +30,13 @@ function labelledFromEnd(data: Dataset, starts: readonly number[], count: number
 }
 
 /** Counts the rows of each value of the target, in order of first appearance. All missing values form one group. */
-export const countGroups: SplitTask<undefined, Map<number, number>> = {
+export const countGroups: SplitTask<undefined, GroupSizes> = {
   module: import.meta.url,
   name: 'countGroups',
   start: () => (split) => {
-    const sizes = new Map<number, number>()
-    for (const groups of storedValues(split.rows.target!)) for (const group of groups) sizes.set(group, (sizes.get(group) ?? 0) + 1)
-    return sizes
+    const counter = new GroupCounter()
+    for (const groups of storedValues(split.rows.target!)) counter.add(groups)
+    return counter.result()
   },
 }
 
@@ -50,10 +51,10 @@ const keyed = (data: Dataset, by: Tensor<'float64'>): Dataset =>
 
 /** The number of rows of each group. */
 export function groupSizes(data: Dataset, by: Tensor<'float64'>): Map<number, number> {
-  const sizes = new Map<number, number>()
-  for (const some of overSplits(keyed(data, by), countGroups, undefined))
-    for (const [group, size] of some) sizes.set(group, (sizes.get(group) ?? 0) + size)
-  return sizes
+  const counter = new GroupCounter()
+  for (const some of overSplits(keyed(data, by), countGroups, undefined)) counter.add(some.groups, some.sizes)
+  const { groups, sizes } = counter.result()
+  return new Map(groups.entries().map(([at, group]) => [group, sizes[at]]))
 }
 
 /** Counts the rows that pass a filter of their groups or times. */

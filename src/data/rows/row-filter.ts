@@ -1,3 +1,4 @@
+import { isSmallCode, smallCodes } from './group-counter.ts'
 import { rowWords } from '../../base/kernels/row-words.ts'
 import type { Tensor } from '../dataset.ts'
 import { copiedRows } from '../disk/blocks.ts'
@@ -42,10 +43,14 @@ export const keysOf = (seed: number, first: number, count: number): Uint32Array 
 export const labelsIn = (by: Tensor | undefined, range: RowRange): ArrayLike<number> =>
   by ? copiedRows(by, range).values : new Int32Array(countOf(range))
 
-/** Most groups are small codes, for which a table is several times faster than a set. */
 const lookupOf = remembered((groups: Float64Array) => {
-  const all = new Set(groups)
-  return { all, small: Uint8Array.from({ length: 2 ** 10 }, (_, code) => Number(all.has(code))) }
+  const small = new Uint8Array(smallCodes)
+  const others = new Set<number>()
+  for (const group of groups) {
+    if (isSmallCode(group)) small[group] = 1
+    else others.add(group)
+  }
+  return { small, others }
 })
 
 /** The rows of a range that pass a filter, counted from its start. @param by - The label or group of each row */
@@ -77,10 +82,10 @@ function markRanges({ starts, ends }: ClassRanges, labels: ArrayLike<number>, fi
 }
 
 function markGroups(groups: Float64Array, labels: ArrayLike<number>, bits: Uint32Array): void {
-  const { all, small } = lookupOf(groups)
+  const { small, others } = lookupOf(groups)
   for (let at = 0; at < labels.length; at++) {
-    const code = labels[at] & (small.length - 1)
-    bits[at >> 5] |= (code === labels[at] ? small[code] : Number(all.has(labels[at]))) << (at & 31)
+    const group = labels[at]
+    bits[at >> 5] |= (isSmallCode(group) ? small[group | 0] : Number(others.has(group))) << (at & 31)
   }
 }
 

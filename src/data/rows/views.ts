@@ -82,9 +82,19 @@ export function columnOf(tensor: Tensor, column: number): Tensor<'float64'> {
 
 function hashRows(values: NumericArray, width: number, { columns, bits }: Mapping & { readonly kind: 'hash' }, into: NumericArray): void {
   const hashes = new Int32Array(values.length / width)
-  for (const column of columns)
-    for (let row = 0; row < hashes.length; row++) hashes[row] = scrambled(hashes[row] ^ keyOfNumber(values[row * width + column]), 1)
+  const length = cachedRows(width)
+  for (let first = 0; first < hashes.length; first += length) {
+    const some = hashes.subarray(first, first + length)
+    for (const column of columns) mixColumn(some, values, first * width + column, width)
+  }
   for (let row = 0; row < hashes.length; row++) into[row] = hashes[row] >>> (32 - bits)
+}
+
+/** So many rows stay in the processor's cache while their columns are read one after the other. */
+export const cachedRows = (width: number): number => Math.max(128, Math.floor(2 ** 14 / width))
+
+function mixColumn(hashes: Int32Array, values: NumericArray, first: number, stride: number): void {
+  for (let row = 0, at = first; row < hashes.length; row++, at += stride) hashes[row] = scrambled(hashes[row] ^ keyOfNumber(values[at]), 1)
 }
 
 function mapRows(view: Mapping, block: Tensor, others: NumericArray | undefined, into: NumericArray): void {

@@ -3,10 +3,10 @@
  * scratch files of the driver. So any worker can run any task, as with the distributed file system of MapReduce.
  */
 import { ConfigError } from '../../base/errors.ts'
-import { collectGarbage } from '../../base/memory/collect-garbage.ts'
+import { collectBlocks } from '../../base/memory/collect-garbage.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { copiedRows, sparseBlocks } from '../../data/disk/blocks.ts'
-import { cutRange, denseBytes, lazyOf, lazyTensor } from '../../data/disk/lazy-tensor.ts'
+import { cutRange, lazyOf, lazyTensor } from '../../data/disk/lazy-tensor.ts'
 import { countOf, numberAt, type RowNumbers, type RowRange, spanOf } from '../../data/rows/row-numbers.ts'
 import { joinSparse, sparseFeatures, sparseOf } from '../../data/sparse.ts'
 import type { JobRows } from '../job/job.ts'
@@ -18,9 +18,6 @@ export type ReadSplit = (numbers: RowNumbers, only?: 'targets') => PlacedRows
 
 /** Whether the workers of a job load no rows in advance. */
 export const readsOnDemand = ({ data, rows }: JobRows): boolean => rows.needs === 'splits' && data.by === 'recipe'
-
-/** A process frees the rows of earlier reads after this number of bytes. V8 alone would keep 32 to 64 MiB of them. */
-const garbageBytes = 2 ** 22
 
 /** Cuts rows into small blocks, for a task that reads them but does not keep them. */
 export const smallBlocks = ({ width, sparse }: PlacedRows, range: RowRange) => cutRange(range, sparse ? 1024 : Math.ceil(2 ** 17 / width))
@@ -37,8 +34,6 @@ export async function splitReader({ data, rows: plan }: JobRows, loaded: PlacedR
     if (data.target) target = lazyTensor<typeof target>(await follower.follow(data.target, { start: 0, end: rows }))
   }
   const entriesPerRow = (plan.entries ?? []).reduce((a, b) => a + b, 0) / rows
-  const rowBytes = loaded.sparse ? 8 * entriesPerRow : denseBytes(dense) / rows
-  let readBytes = 0
 
   function featuresOf(numbers: RowNumbers): Partial<PlacedRows> {
     const { sparse } = loaded
@@ -46,9 +41,7 @@ export async function splitReader({ data, rows: plan }: JobRows, loaded: PlacedR
       if (sparse) return { sparse: { ...sparse, starts: sparse.starts.subarray(numbers.start, numbers.end + 1) } }
       return { features: loaded.features.subarray(numbers.start * width, numbers.end * width) }
     }
-    const bytes = data.by === 'recipe' ? rowBytes * countOf(numbers) : 0
-    if (readBytes + bytes >= garbageBytes) collectGarbage('young')
-    readBytes = (readBytes + bytes) % garbageBytes
+    if (data.by === 'recipe') collectBlocks()
     if (!sparse) return { features: copiedRows(features, numbers).values as PlacedRows['features'] }
     // Stored sparse rows are read into new arrays, so a range of any length needs no copy.
     if (data.by === 'recipe' && data.features.kind === 'sparse' && !(numbers instanceof Int32Array))

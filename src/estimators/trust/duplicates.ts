@@ -79,12 +79,12 @@ interface Wanted {
 function headHashes({ features, rows }: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array {
   const [{ values }, width] = [features, widthOf({ features })]
   const heads = new Int32Array(rows)
-  for (const [at, column] of columns.slice(0, 4).entries()) {
-    const order = orders?.[at]
-    for (let row = 0; row < rows; row++)
-      heads[row] = Math.imul(heads[row] ^ (1021 * values[(order ? order[row] : row) * width + column]), 0x9e3779b1)
-  }
+  for (const [at, column] of columns.slice(0, 4).entries()) mixHeads(heads, values.subarray(column), width, orders?.[at])
   return heads
+}
+
+function mixHeads(heads: Int32Array, values: ArrayLike<number>, stride: number, order: ArrayLike<number> | undefined): void {
+  for (let row = 0; row < heads.length; row++) heads[row] = Math.imul(heads[row] ^ (1021 * values[(order ? order[row] : row) * stride]), 0x9e3779b1)
 }
 
 /** Counts how often each wanted hash occurs in a split, up to 255. */

@@ -11,6 +11,7 @@ import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { hashOfText } from '../../data/readers/splits/unique-texts.ts'
 import { scrambled } from '../../data/rows/fold-plan.ts'
 import { foldRuleOf } from '../../data/rows/fold-rule.ts'
+import { cachedRows } from '../../data/rows/views.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
 import { sampleColumns } from './sample.ts'
 
@@ -40,32 +41,42 @@ function rowHashes(table: Table, columns: readonly string[]): Int32Array {
   const wanted = columns.map((name) => ({ name }))
   const floats = table.blockRows === undefined ? table.floats : undefined
   const stored = floats?.read(0, table.rows)
-  for (const at of columnPlaces(table.columns, wanted).filter((place) => place >= 0)) {
-    const place = floats?.places[at]
-    const { words } = table.columns[at]
-    if (place === undefined) addColumn(hashes, new Float32Array(table.read(at, 0, table.rows)), 1, words)
-    else addColumn(hashes, stored!.subarray(place), floats!.width, words)
+  const places = columnPlaces(table.columns, wanted).filter((place) => place >= 0)
+  const length = floats ? cachedRows(floats.width) : table.rows
+  for (let first = 0; first < table.rows; first += length) {
+    const some = hashes.subarray(first, first + length)
+    for (const at of places) {
+      const place = floats?.places[at]
+      const { words } = table.columns[at]
+      const stride = place === undefined ? 1 : floats!.width
+      const values = place === undefined ? new Float32Array(table.read(at, first, first + some.length)) : stored!.subarray(first * stride + place)
+      if (words) addWords(some, values, stride, words)
+      else addNumbers(some, values, stride)
+    }
   }
   return hashes
 }
 
 /** @param stride - The distance between the values of two rows */
-function addColumn(hashes: Int32Array, values: Float32Array, stride: number, words: readonly string[] | undefined): void {
-  const known = words && wordHashes(words)
+function addNumbers(hashes: Int32Array, values: Float32Array, stride: number): void {
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
+  for (let row = 0, at = 0; row < hashes.length; row++, at += stride)
+    hashes[row] = scrambled(hashes[row] ^ (Number.isNaN(values[at]) ? -1 : bits[at]), 1)
+}
+
+function addWords(hashes: Int32Array, codes: Float32Array, stride: number, words: readonly string[]): void {
+  const known = wordHashes(words)
   for (let row = 0, at = 0; row < hashes.length; row++, at += stride) {
-    const value = values[at]
-    let cell = bits[at]
-    if (Number.isNaN(value)) cell = -1
-    else if (known) cell = known[value | 0] ||= hashOfText(words[value].trim())
-    hashes[row] = scrambled(hashes[row] ^ cell, 1)
+    const code = Number.isNaN(codes[at]) ? -1 : codes[at] | 0
+    if (code >= 0 && known[code] === 0) known[code] = hashOfText(words[code].trim())
+    hashes[row] = scrambled(hashes[row] ^ (code < 0 ? -1 : known[code]), 1)
   }
 }
 
 /** Adds rows to sums. @param placeOf - Where the sums for a row begin (default: at 0) */
 export function addRows(sums: Int32Array, table: Table, { columns, size }: SketchLayout, placeOf?: (row: number) => number): void {
   const hashes = rowHashes(table, columns)
-  for (let row = 0; row < hashes.length; row++) sums[(placeOf?.(row) ?? 0) + ((hashes[row] >>> 1) % size)] += hashes[row] & 1 ? 1 : -1
+  for (let row = 0; row < hashes.length; row++) sums[(placeOf?.(row) ?? 0) + ((hashes[row] >>> 1) % size)] += 2 * (hashes[row] & 1) - 1
 }
 
 /** The sums of two random halves of the rows, one after the other. */

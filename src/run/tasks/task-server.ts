@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
+import { lendBlockArrays } from '../../data/disk/block-arrays.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { KeptForCall } from '../../data/splits/kept-for-call.ts'
 import { startTask } from '../../data/splits/start-task.ts'
@@ -77,6 +78,7 @@ export class TaskServer {
   async #outcomeOf(call: number, item: Uint8Array): Promise<Outcome> {
     // The call may have ended while the last item ran.
     await setImmediate()
+    using _arrays = lendBlockArrays()
     try {
       return { bytes: serialize(await this.#calls.get(call)?.(deserialize(item))) }
     } catch (error) {

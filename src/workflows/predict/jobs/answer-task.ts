@@ -18,7 +18,7 @@ import type { FormatsOfSplit } from './decided-formats.ts'
 import { receivedBlock, type SentBlock } from './sent-block.ts'
 import { receiveModel, type SentModel } from './sent-model.ts'
 import { secondReader, type SideBlock, type SidePlan, textColumns, withSide } from './side-columns.ts'
-import { collectGarbage } from '../../../base/memory/collect-garbage.ts'
+import { collectBlocks } from '../../../base/memory/collect-garbage.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 
 interface Placed extends Pick<FileContext, 'before'> {
@@ -74,7 +74,6 @@ export async function startAnswering<Made>(
   const opened = 'answerer' in model ? model : await receiveModel(model)
   const { answerer } = opened
   const options = answerer.task === 'texts' && signal ? { ...asked, network: { ...asked.network, signal } } : asked
-  const tidyUp = blockCollector()
   async function handle(item: Item, outer: ReadContext): Promise<ItemResult<Made>> {
     const notes = notesFor(answerer)
     const guesses: string[] = []
@@ -91,7 +90,7 @@ export async function startAnswering<Made>(
         const names = answers.files?.map(({ file }) => shownText(file.path))
         if (names?.length !== 0) yield { block, side: names && !side?.length ? textColumns({ file: { values: names } }) : side, answers }
         rows += names?.length ?? block.rows
-        tidyUp(block.rows)
+        collectBlocks()
         await heed(signal)
       }
     }
@@ -111,22 +110,6 @@ export async function startAnswering<Made>(
 function blocksOf(item: Item, { answerer: { inputs } }: Opened, context: FileContext) {
   if (!('plan' in item)) return [{ block: receivedBlock(item.block, inputs), side: item.side }]
   return withSide(plannedBlocks(item.plan, inputs as ColumnInputs, context), item.sidePlan && secondReader(item.sidePlan, context))
-}
-
-const [firstCollectedRows, collectedRows] = [2 ** 15, 2 ** 13]
-
-/**
- * Frees the arrays of finished blocks while that is cheap. They hardly fill the young generation, so V8 would leave them to full
- * collections, several in each second.
- */
-function blockCollector(): (rows: number) => void {
-  let left = firstCollectedRows
-  return (rows) => {
-    left -= rows
-    if (left > 0) return
-    collectGarbage('young')
-    left = collectedRows
-  }
 }
 
 /** Signals arrive only between turns of the event loop. */
