@@ -5,7 +5,7 @@ import { copiedRows } from '../disk/blocks.ts'
 import { cutRange, denseRows, emptyArray, lazyOf, type LazyRows, lazyTensor, rowLength, type TensorType } from '../disk/lazy-tensor.ts'
 import type { Recipe } from '../disk/recipe.ts'
 import { sparseFeatures, withoutZeros } from '../sparse.ts'
-import { keyOfNumber, scrambled } from './fold-plan.ts'
+import { hashRows } from './hash-rows.ts'
 import type { RowRange } from './row-numbers.ts'
 import { rangeAround, selectedRows, type Selection } from './selected-rows.ts'
 
@@ -80,30 +80,14 @@ export function columnOf(tensor: Tensor, column: number): Tensor<'float64'> {
   return mapped({ dtype: 'float64', shape: [tensor.shape[0]] }, { kind: 'columns', columns: [column] }, tensor)
 }
 
-function hashRows(values: NumericArray, width: number, { columns, bits }: Mapping & { readonly kind: 'hash' }, into: NumericArray): void {
-  const hashes = new Int32Array(values.length / width)
-  const length = cachedRows(width)
-  for (let first = 0; first < hashes.length; first += length) {
-    const some = hashes.subarray(first, first + length)
-    for (const column of columns) mixColumn(some, values, first * width + column, width)
-  }
-  for (let row = 0; row < hashes.length; row++) into[row] = hashes[row] >>> (32 - bits)
-}
-
-/** So many rows stay in the processor's cache while their columns are read one after the other. */
-export const cachedRows = (width: number): number => Math.max(128, Math.floor(2 ** 14 / width))
-
-function mixColumn(hashes: Int32Array, values: NumericArray, first: number, stride: number): void {
-  for (let row = 0, at = first; row < hashes.length; row++, at += stride) hashes[row] = scrambled(hashes[row] ^ keyOfNumber(values[at]), 1)
-}
-
 function mapRows(view: Mapping, block: Tensor, others: NumericArray | undefined, into: NumericArray): void {
   const [{ values }, width] = [block, rowLength(block)]
   if (view.kind === 'columns') {
     const { columns } = view
     for (let at = 0, to = 0; at < values.length; at += width) for (let j = 0; j < columns.length; j++) into[to++] = values[at + columns[j]]
   } else if (view.kind === 'hash') {
-    hashRows(values, width, view, into)
+    const hashes = hashRows(values, width, view.columns)
+    for (let row = 0; row < hashes.length; row++) into[row] = hashes[row] >>> (32 - view.bits)
   } else if (view.kind === 'lookup') {
     for (let at = 0; at < values.length; at++) into[at] = (view.table[values[at]] ?? values[at]) * (others ? others[at] : 1)
   } else if (view.kind === 'rescale') {

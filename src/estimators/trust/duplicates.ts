@@ -1,6 +1,8 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
+import { keyOfNumber, scrambled } from '../../data/rows/fold-plan.ts'
+import { hashRows } from '../../data/rows/hash-rows.ts'
 import { take } from '../../data/rows/take.ts'
 import { permutation } from '../../base/rng.ts'
 import { evenRows, evenSample, isCheckable, rowsAtHand } from './sample.ts'
@@ -23,27 +25,6 @@ const mostRepeats = 12
 /** Of the equal rows, at least this share must have the same target. */
 const sameTargets = 0.9
 const shuffleStream = 44
-
-const number = new Float64Array(1)
-const halves = new Int32Array(number.buffer)
-
-function mixed(hash: number, value: number): number {
-  number[0] = value
-  const product = Math.imul(hash ^ halves[1] ^ (halves[1] >>> 16), 0x9e3779b1) + Math.imul(halves[0] ^ (halves[0] >>> 16), 0x85ebca6b)
-  return product ^ (product >>> 15)
-}
-
-/** Hashes the target and some features of a row. @param orders - For each of `columns`, the row that its value is taken from */
-function hashOf({ features, target }: Dataset, row: number, columns: readonly number[], orders?: readonly ArrayLike<number>[]): number {
-  const { values } = features
-  const width = values.length / features.shape[0]
-  let hash = mixed(1, target?.values[row] ?? 0)
-  for (let at = 0; at < columns.length; at++) hash = mixed(hash, values[(orders ? orders[at][row] : row) * width + columns[at]])
-  return hash
-}
-
-const hashes = (data: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array =>
-  new Int32Array(data.rows).map((_, row) => hashOf(data, row, columns, orders))
 
 /** Each sample and block has its own codes for free text, so those are replaced by 24 bits of a hash, which float32 can store. */
 function comparable(rows: Dataset): Dataset {
@@ -68,64 +49,75 @@ export interface Copies {
   readonly skippedTest: number
 }
 
-interface Wanted {
+/** The hashes of rows, without and with their targets. */
+interface RowKeys {
+  readonly ofFeatures: Int32Array
+  readonly ofWholeRows: Int32Array
+}
+
+interface Wanted extends RowKeys {
   readonly columns: readonly number[]
-  readonly hashes: Int32Array
-  /** Their results of {@link headHashes}. */
-  readonly heads: Int32Array
 }
 
-/** Most rows differ from all wanted ones in their first columns already, so their other columns need no hash. */
-function headHashes({ features, rows }: Dataset, columns: readonly number[], orders?: readonly ArrayLike<number>[]): Int32Array {
-  const [{ values }, width] = [features, widthOf({ features })]
-  const heads = new Int32Array(rows)
-  for (const [at, column] of columns.slice(0, 4).entries()) mixHeads(heads, values.subarray(column), width, orders?.[at])
-  return heads
-}
+const withTarget = (hash: number, { target }: Dataset, row: number): number => scrambled(hash ^ keyOfNumber(target?.values[row] ?? 0), 1)
 
-function mixHeads(heads: Int32Array, values: ArrayLike<number>, stride: number, order: ArrayLike<number> | undefined): void {
-  for (let row = 0; row < heads.length; row++) heads[row] = Math.imul(heads[row] ^ (1021 * values[(order ? order[row] : row) * stride]), 0x9e3779b1)
-}
-
-/** Counts how often each wanted hash occurs in a split, up to 255. */
+/** Counts how often each wanted hash occurs in a split, up to 255. The counts of the features come first. */
 export const findCopies: SplitTask<Wanted, Uint8ClampedArray> = {
   module: import.meta.url,
   name: 'findCopies',
-  start({ columns, hashes: wanted, heads }) {
+  start({ columns, ofFeatures, ofWholeRows }) {
     const mayMatch = new Uint8Array(2 ** 18)
-    for (const hash of heads) mayMatch[hash >>> 14] = 1
+    for (const hash of ofFeatures) mayMatch[hash >>> 14] = 1
     return ({ rows }) => {
-      const counts = new Map(Array.from(wanted, (hash) => [hash, 0]))
+      const [features, wholeRows] = [new Map<number, number>(), new Map<number, number>()]
       for (const each of datasetBlocks(rows)) {
         const block = comparable(each.block)
-        const own = headHashes(block, columns)
-        for (let row = 0; row < own.length; row++) {
-          if (!mayMatch[own[row] >>> 14]) continue
-          const hash = hashOf(block, row, columns)
-          if (counts.has(hash)) counts.set(hash, counts.get(hash)! + 1)
+        const hashes = hashRows(block.features.values, widthOf(block), columns)
+        for (let row = 0; row < hashes.length; row++) {
+          if (!mayMatch[hashes[row] >>> 14]) continue
+          countIn(features, hashes[row])
+          countIn(wholeRows, withTarget(hashes[row], block, row))
         }
       }
-      return Uint8ClampedArray.from(wanted, (hash) => counts.get(hash)!)
+      const countsOf = (wanted: Int32Array, counts: Map<number, number>) => Array.from(wanted, (hash) => counts.get(hash) ?? 0)
+      return Uint8ClampedArray.from([...countsOf(ofFeatures, features), ...countsOf(ofWholeRows, wholeRows)])
     }
   },
 }
 
-/** How often each row of a sample occurs among the first rows of a table: as it is, and after shuffling each column. */
+function countIn(counts: Map<number, number>, hash: number): void {
+  counts.set(hash, (counts.get(hash) ?? 0) + 1)
+}
+
+/** The keys of the rows, and then those of the same rows after shuffling each column. */
+function realAndShuffled(rows: Dataset, columns: readonly number[]): RowKeys {
+  const { values } = rows.features
+  const width = widthOf(rows)
+  const shuffled = values.slice()
+  for (const column of columns) {
+    const order = permutation(1, shuffleStream, rows.rows, column)
+    for (let row = 0; row < order.length; row++) shuffled[row * width + column] = values[order[row] * width + column]
+  }
+  const ofFeatures = Int32Array.of(...hashRows(values, width, columns), ...hashRows(shuffled, width, columns))
+  return { ofFeatures, ofWholeRows: ofFeatures.map((hash, at) => withTarget(hash, rows, at % rows.rows)) }
+}
+
+/** How often each row of a sample occurs among the first rows of a table, and how many occur after shuffling each column. */
 function occurrences(table: Dataset, sample: Dataset, columns: readonly number[]) {
-  const some = comparable(sample)
-  const orders = columns.map((at) => permutation(1, shuffleStream, some.rows, at))
-  const realAndShuffled = (hash: typeof hashes) => Int32Array.of(...hash(some, columns), ...hash(some, columns, orders))
-  const wanted = { columns, hashes: realAndShuffled(hashes), heads: realAndShuffled(headHashes) }
+  const wanted = { columns, ...realAndShuffled(comparable(sample), columns) }
   const compared = Math.min(table.rows, Math.ceil(mostValues / widthOf(table)))
   // With `missingValues`, the selection would need a pass to count them.
   const first = compared < table.rows ? take(changeDataset(table, { missingValues: undefined }), compared) : table
   const counts = [...overSplits(first, findCopies, wanted)].reduce((a, b) => a.map((count, at) => count + b[at]))
-  return { real: [...counts.subarray(0, some.rows)], byChance: counts.subarray(some.rows).filter(Boolean).length, compared }
+  const part = (index: number): number[] => [...counts.subarray(index * sample.rows, (index + 1) * sample.rows)]
+  const found = (index: number) => ({ real: part(index), byChance: part(index + 1).filter(Boolean).length })
+  return { features: found(0), wholeRows: found(2), compared }
 }
 
 /** @param columns - The positions of the features to compare */
 export function countCopies(train: Dataset, test: Dataset, columns: readonly number[]): Copies {
-  const { real, byChance, compared } = occurrences(train, evenSample(rowsAtHand(test), sampledRows), columns)
+  const { wholeRows, compared } = occurrences(train, evenSample(rowsAtHand(test), sampledRows), columns)
+  const { real, byChance } = wholeRows
   const rows = real.length
   return { rows, copies: real.filter(Boolean).length, byChance, skippedTrain: train.rows - compared, skippedTest: test.rows - rows }
 }
@@ -135,10 +127,10 @@ export const leastShareOfCopies = (rows: number): number => Math.min(smallestSha
 
 /** The share of the rows of a table that have a copy. It is 0 if they are few, or if new rows would repeat the known ones just as often. */
 export function shareOfCopies(data: Dataset, columns: readonly number[]): number {
-  const withoutTarget = (rows: Dataset): Dataset => changeDataset(rows, { target: undefined, classes: undefined })
   const atHand = rowsAtHand(data)
   const sample = evenSample(atHand, sampledRows)
-  const { real, byChance, compared } = occurrences(withoutTarget(data), withoutTarget(sample), columns)
+  const { features, wholeRows, compared } = occurrences(data, sample, columns)
+  const { real, byChance } = features
   const [numbers, places] = [evenRows(data.rows, atHand.rows), evenRows(atHand.rows, sampledRows)]
   const othersOf = (counts: number[]): number[] => counts.map((count, row) => count - Number(numbers[places[row]] < compared))
   const others = othersOf(real)
@@ -148,8 +140,8 @@ export function shareOfCopies(data: Dataset, columns: readonly number[]): number
   const least = Math.max(fewestCopies, leastShareOfCopies(data.rows) * real.length, hasSentences ? 0 : aboveChance * byChance)
   if (copies < least || 2 * copies <= others.filter((count) => count > 0).length) return 0
   // Two flights on one route are equal apart from their target, but they are no copies.
-  const withTarget = data.target?.shape.length === 1 ? othersOf(occurrences(data, sample, columns).real) : others
-  return sumOf(withTarget) >= sameTargets * sumOf(others) ? copies / real.length : 0
+  const sameTarget = data.target?.shape.length === 1 ? othersOf(wholeRows.real) : others
+  return sumOf(sameTarget) >= sameTargets * sumOf(others) ? copies / real.length : 0
 }
 
 /** Warns if many held-out rows are copies of training rows. @param means - The option that keeps related rows together */

@@ -62,7 +62,7 @@ export async function fitWarnings(model: Pipeline, parts: Omit<HeldOut, 'folds'>
     ...(search ? scoreGapWarnings(scores, search) : []),
     // If the dataset came with test rows, they may well be later than all others.
     ...(train === all ? [] : timeOrderWarnings(columns, rule)),
-    ...(rule.hasFewCopies ? [] : duplicateWarnings(train, test, places)),
+    ...(rule.hasFewCopies || (keepsCopies(rule) && train !== all) ? [] : duplicateWarnings(train, test, places)),
     // Rows or groups that were drawn at random cannot differ systematically from the others.
     ...(rule.kind !== 'last' && train !== all ? [] : new DriftCheck(profileOf(train)).add(test).warnings('held-out')),
     ...(scores.task === 'classes' ? rareClassWarnings(train, scores, model.estimator_, search) : []),

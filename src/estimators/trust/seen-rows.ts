@@ -11,7 +11,7 @@ import { type Table, tableOf } from '../../data/preprocessing/table.ts'
 import { hashOfText } from '../../data/readers/splits/unique-texts.ts'
 import { scrambled } from '../../data/rows/fold-plan.ts'
 import { foldRuleOf } from '../../data/rows/fold-rule.ts'
-import { cachedRows } from '../../data/rows/views.ts'
+import { cachedRows } from '../../data/rows/hash-rows.ts'
 import { overSplits, type SplitTask } from '../../data/splits/over-splits.ts'
 import { sampleColumns } from './sample.ts'
 
@@ -49,7 +49,8 @@ function rowHashes(table: Table, columns: readonly string[]): Int32Array {
       const place = floats?.places[at]
       const { words } = table.columns[at]
       const stride = place === undefined ? 1 : floats!.width
-      const values = place === undefined ? new Float32Array(table.read(at, first, first + some.length)) : stored!.subarray(first * stride + place)
+      const values =
+        place === undefined ? new Float32Array(table.read(at, first, first + some.length)) : stored!.subarray(first * stride + place)
       if (words) addWords(some, values, stride, words)
       else addNumbers(some, values, stride)
     }
