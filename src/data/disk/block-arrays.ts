@@ -17,14 +17,15 @@ let loans: (() => void)[] | undefined
 export function blockArray(dtype: DType, length: number, giveUp: () => void): NumericArray {
   const Values = arrayConstructor(dtype)
   if (!loans || loans.length === mostLent || length * bytesPerElement(dtype) > lentBytes) return new Values(length)
-  const buffer = (buffers[loans.length] ??= new ArrayBuffer(lentBytes))
-  loans.push(giveUp)
-  return new Values(buffer, 0, length)
+  const at = loans.push(giveUp) - 1
+  buffers[at] ??= new ArrayBuffer(lentBytes)
+  return new Values(buffers[at], 0, length)
 }
 
 /** Lends arrays until the result is disposed. No block that was read in the meantime may be used afterwards. */
 export function lendBlockArrays(): Disposable {
-  const own: (() => void)[] = (loans = [])
+  const own: (() => void)[] = []
+  loans = own
   return {
     [Symbol.dispose]() {
       for (const giveUp of own) giveUp()

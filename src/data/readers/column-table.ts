@@ -335,6 +335,10 @@ class ValueCells {
       if (role === 'ignored' || filled.pooled?.has(c)) continue
       const isText = role === 'categorical' || (role === 'label' && areLabelsText) || (!this.#days?.[c] && refusesNumbers(this.#table, c))
       if (!column && !isText && (role !== 'label' || filled.numbersFrom(at + c * columnStep, 1, count).length === count)) continue
+      if (column instanceof Float64Array && !isText && areFinite(column.subarray(from, from + count))) {
+        cells.set(column.subarray(from, from + count), at + c * columnStep)
+        continue
+      }
       const order = isText ? this.#days?.[c] : undefined
       const hasTools = this.#table.names?.[c] === 'tools'
       for (let r = 0, cell = at + c * columnStep; r < count; r++, cell++) {
@@ -389,3 +393,8 @@ class ValueCells {
 const lineIn = ({ line, lines }: ColumnBlock, row: number): number => lines?.[row] ?? line + row
 
 const isNested = (value: unknown): boolean => typeof value === 'object' && value !== null
+
+function areFinite(values: Float64Array): boolean {
+  for (let at = 0; at < values.length; at++) if (!Number.isFinite(values[at])) return false
+  return true
+}

@@ -9,7 +9,7 @@ import type { CsvLayout, TextRecord } from './detected.ts'
 import { findPoint, hasTwoReadings, notationFault, numberOf } from './number-text.ts'
 import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
-import type { SelectingOptions } from './table-options.ts'
+import { areTypesKnown, type SelectingOptions } from './table-options.ts'
 import { startsWithUnits } from './unit-line.ts'
 import { upTo } from '../../base/up-to.ts'
 
@@ -21,7 +21,7 @@ const comparedBytes = 2 ** 16
 const comparedRows = 200
 const sampledRecords = 1000
 /** Limits the sample, so that very wide tables are not read twice. */
-const sampledFields = 200_000
+const sampledFields = { usual: 200_000, withKnownTypes: 50_000 } as const
 
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undefined {
@@ -47,7 +47,7 @@ export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undef
   }
   if (first.length === 0) return undefined
   const width = usualWidth(first.map(({ fields }) => fields))
-  const records = head.records(syntax, sampledRows({ width, skip: 0 }) + headerRow)
+  const records = head.records(syntax, sampledRows({ width, skip: 0 }, options) + headerRow)
   const plainTitles = countTitles(records, width, declared !== undefined)
   const titles =
     headerRow > 0
@@ -91,15 +91,16 @@ function layoutOfQuery(head: TextHead, types: SourceTypes, options: CsvOptions):
   if (options.header === false) throw new ConfigError('postgres: the result of a query always has a header (leave out that option)')
   const point = hasPoints ? '.' : (options.decimal ?? options.usualDecimal ?? '.')
   const [syntax, width] = [{ newline: '\n', delimiter: ',', quote: '"', point } as const, types.length]
-  const [, first, ...sample] = head.records(syntax, sampledRows({ width, skip: 0 }) + 2)
+  const [, first, ...sample] = head.records(syntax, sampledRows({ width, skip: 0 }, options) + 2)
   if (!first) return undefined
   const above = { skip: 2, skipLines: 2, header: first.fields, areNamesValues: true } as const
   return { ...syntax, ...above, width, names: options.columns ?? first.fields, types, sample, assumed: [] }
 }
 
 /** The number of rows from which the column types are detected. */
-export function sampledRows({ width, skip }: Pick<CsvLayout, 'width' | 'skip'>): number {
-  return Math.max(20, Math.min(sampledRecords + 1, Math.floor(sampledFields / width))) - skip
+export function sampledRows({ width, skip }: Pick<CsvLayout, 'width' | 'skip'>, options: SelectingOptions): number {
+  const fields = sampledFields[areTypesKnown(options) ? 'withKnownTypes' : 'usual']
+  return Math.max(20, Math.min(sampledRecords + 1, Math.floor(fields / width))) - skip
 }
 
 /** Replaces the sample of a layout with a longer one, which may reveal a different decimal separator. */

@@ -96,7 +96,7 @@ export class CsvHeads {
     let got = 'an empty file'
     const more: TextRecord[] = []
     for (const name of files) {
-      const wanted = layout ? sampledRows(layout) - layout.sample.length - more.length : 1
+      const wanted = layout ? sampledRows(layout, this.#options) - layout.sample.length - more.length : 1
       if (wanted <= 0) break
       await using file = await open(name)
       const own = (layout?.sample.length ?? 0) + more.length === 0 ? await this.#ownLayout(file) : undefined

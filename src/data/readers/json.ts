@@ -14,6 +14,7 @@ import { mostTextBytes } from '../files/whole-limit.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type ColumnBlock, readColumns, sampledRows, type Wanted } from './column-table.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
+import { columnsOfLines, type JsonColumn } from './json-columns.ts'
 import { partFault, Parts, withProgress } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
@@ -35,6 +36,8 @@ interface Records {
   readonly records: readonly unknown[]
   readonly line: number
   readonly lines?: readonly number[]
+  /** The values of all `lines` by key, if they have the same keys. `records` then has only the first one. */
+  readonly byKey?: ReadonlyMap<string, JsonColumn>
 }
 
 /**
@@ -99,7 +102,8 @@ async function* blocksOf(
   let isLate = false
   let last = split?.plan.columns.names?.at(-1)
   let seen = 0
-  for await (const { path, records, line, lines } of all) {
+  for await (const { path, records, line, lines, byKey } of all) {
+    const rows = lines?.length || records.length
     if (isLate && seen >= searchedRows) break
     if (line === 1 && (seen > 0 || split?.startsFile)) requireSomeKey(path, records, keys)
     const names = [...keys.keys()]
@@ -117,19 +121,21 @@ async function* blocksOf(
         throw fileFault({ area: 'json', path, line: lines?.[i] ?? line + i, what, expected, got, mend: 'fix the record' })
       }
       if (extra !== undefined && last !== undefined) isLate = true
-      if (!isKnown && ((seen < sampledRows && !split) || isLate)) addValues(keys, record as Fields, own)
+      if (isKnown || ((seen >= sampledRows || split) && !isLate)) continue
+      for (const key of own) addValues(keys, key, byKey?.get(key) ?? [(record as Fields)[key]])
     }
-    requireFewKeys(path, line, keys.size, records.length)
+    requireFewKeys(path, line, keys.size, rows)
     if (!isKnown) {
       last ??= usualLast([...keys.keys()], records.slice(0, sampledRows) as Fields[])
       putLast(keys, last)
     }
-    seen += records.length
+    seen += rows
     if (isLate) continue
-    const columns = [...keys.keys()].map((name) =>
-      records.map((record) => (Object.hasOwn(record as Fields, name) ? (record as Fields)[name] : undefined)),
-    )
-    yield { path, columns, rows: records.length, line, lines }
+    const columnOf = (name: string): JsonColumn =>
+      byKey
+        ? (byKey.get(name) ?? Array.from({ length: rows }))
+        : records.map((record) => (Object.hasOwn(record as Fields, name) ? (record as Fields)[name] : undefined))
+    yield { path, columns: [...keys.keys()].map(columnOf), rows, line, lines }
   }
   if (isLate && !split) throw lateKey
   if (isLate) doubts.lateKeys = keys
@@ -157,7 +163,7 @@ function requireSomeKey(path: string, records: readonly unknown[], keys: Keys): 
 }
 
 async function* recordsOfAll(files: readonly string[], all: ReadContext, wanted: Wanted): AsyncGenerator<Records> {
-  for (const { file, context } of withProgress(files, all)) yield* recordsOf(file, context, wanted)
+  for (const { file, context } of withProgress(files, all)) yield* recordsOf(file, context, { wanted, takesColumns: () => true })
 }
 
 /** The last key that at least half of the records have. The last column is the default target, and a rare key is unlikely to be one. */
@@ -173,22 +179,25 @@ function putLast(keys: Keys, name: string): void {
   keys.set(name, values)
 }
 
-function addValues(keys: Keys, record: Fields, own: readonly string[]): void {
-  for (const key of own) {
-    const values = keys.get(key) ?? []
-    if (values.length === 0) keys.set(key, values)
-    if (values.length < sampledRows && record[key] !== null) values.push(record[key])
-  }
+function addValues(keys: Keys, key: string, more: JsonColumn): void {
+  const values = keys.getOrInsertComputed(key, () => [])
+  for (const value of more) if (values.length < sampledRows && value !== null) values.push(value)
+}
+
+interface RecordUse {
+  readonly wanted?: Wanted
+  /** Whether the caller takes records with these keys in {@link Records.byKey}, which is faster (default: no). */
+  readonly takesColumns?: (keys: readonly string[]) => boolean
 }
 
 /** Parses line by line if the first line is a complete record. Otherwise parses the file as one document. */
-export async function* recordsOf(path: string, context: ReadContext, wanted?: Wanted): AsyncGenerator<Records> {
+export async function* recordsOf(path: string, context: ReadContext, use: RecordUse = {}): AsyncGenerator<Records> {
   const isLines = await startsWithRecord(path)
   const { split } = context
   // A document cannot be cut, so its first piece has all records.
   if (!isLines && pieceOf(split)?.start) return
   const whole: string[] = []
-  let records: unknown[] = []
+  let texts: string[] = []
   let numbers: number[] = []
   let line = 1
   const mostBytes = Math.min(mostTextBytes, Math.floor(getHeapStatistics().heap_size_limit / 8))
@@ -201,19 +210,35 @@ export async function* recordsOf(path: string, context: ReadContext, wanted?: Wa
       whole.push(lines.join('\n'))
       continue
     }
-    if (records.length === 0) line = first
+    if (texts.length === 0) line = first
     for (const [i, text] of lines.entries()) {
       if (text.trim() === '') continue
-      records.push(parsed(text.trim(), path, first + i, wanted))
+      texts.push(text.trim())
       numbers.push(first + i)
     }
-    if (records.length < 1000) continue
-    yield { path, records, line, lines: numbers }
-    records = []
+    if (texts.length < 1000) continue
+    yield { path, line, lines: numbers, ...parsedLines(texts, path, numbers, use) }
+    texts = []
     numbers = []
   }
-  if (whole.some((text) => text.trim() !== '')) records = [...recordsIn(parsed(whole.join('\n'), path, 1), path)]
-  if (records.length > 0) yield { path, records, line, lines: numbers }
+  if (whole.some((text) => text.trim() !== '')) {
+    const records = recordsIn(parsed(whole.join('\n'), path, 1), path)
+    if (records.length > 0) yield { path, records, line, lines: numbers }
+  }
+  if (texts.length > 0) yield { path, line, lines: numbers, ...parsedLines(texts, path, numbers, use) }
+}
+
+function parsedLines(
+  texts: readonly string[],
+  path: string,
+  numbers: readonly number[],
+  { wanted, takesColumns }: RecordUse,
+): Pick<Records, 'records' | 'byKey'> {
+  const first = parsed(texts[0], path, numbers[0], wanted)
+  const keys = Object.keys(objectOf(first))
+  const columns = keys.length > 0 && takesColumns?.(keys) ? columnsOfLines(texts, keys) : undefined
+  if (columns) return { records: [first], byKey: new Map(keys.map((key, at) => [key, columns[at]])) }
+  return { records: texts.map((text, at) => (at === 0 ? first : parsed(text, path, numbers[at], wanted))) }
 }
 
 /** Whether a file is JSON Lines. */

@@ -51,6 +51,9 @@ const boundSign = /^(?:[<>]=?|[≤≥])\s*(?=[-+]?[.,]?\d)/
 export const boundOf = (text: string, point: DecimalPoint = '.'): number =>
   boundSign.test(text) ? numberOf(text.replace(boundSign, ''), point) : Number.NaN
 
+/** After so many more numbers with one separator than with the other, the rest of a wide sample is not read. */
+const clearLead = 10_000
+
 /**
  * Detects the decimal separator of the numbers in these texts. If no number decides it, `example` is an ambiguous one, such as `1,234`.
  * @param isCommaUsual - Whether a comma is the more likely separator for this file
@@ -64,6 +67,7 @@ export function findPoint(
   let example: string | undefined
   let pointed: string | undefined
   for (const written of texts) {
+    if (Math.abs(points - commas) >= clearLead) break
     if (written.length > mostAmountLength || !/\d/.test(written) || !/[.,]/.test(written)) continue
     if (priced.test(written)) {
       points++

@@ -8,7 +8,7 @@ import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { truthOf } from '../spellings.ts'
 import { areMostlyDates, dateColumn, hasTime, timeColumn } from './date-column.ts'
 import { amountOf, boundOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
-import type { SelectingOptions, TableOptions } from './table-options.ts'
+import { areTypesKnown, type SelectingOptions, type TableOptions } from './table-options.ts'
 import { longIntegers } from './long-integers.ts'
 import { repairOf } from './repaired-numbers.ts'
 import { measureOf, unitNote } from './units.ts'
@@ -160,7 +160,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const twice = [...(options.text ?? []), ...(options.keys ?? [])].find((name) => numeric.has(columnOf(name)))
   if (twice !== undefined)
     throw new ConfigError(faultText(`${area}: column ${twice} has two types`, 'numeric or text', 'both', 'choose one'))
-  const isClosed = categorical !== 'auto' && (categorical.length === 0 || options.markers !== undefined)
+  const isClosed = areTypesKnown(options)
   const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === columns[0].length
   if (isIndex && namedLabel !== 0 && !words.has(0) && !numeric.has(0)) {
     dropped.add(0)
@@ -214,9 +214,10 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   const strays = new Map<number, StrayRule>()
   /** Sets the rule for the texts in a column, from its sampled values and other texts. */
   const asNumbers = (column: number, present: readonly string[], others: readonly string[] = []): ColumnRole => {
+    if (isClosed) return 'numeric'
     const mayBeText = !numeric.has(column) && (present.length === 0 || areCodes(present, names?.[column]))
     const rule = mayBeText ? 'text' : strayRule(present.length - others.length, others, options)
-    if (rule && !isClosed) strays.set(column, rule)
+    if (rule) strays.set(column, rule)
     return 'numeric'
   }
   const asCodes = (column: number, what: string): ColumnRole => {

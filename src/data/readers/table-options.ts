@@ -135,3 +135,7 @@ export interface ArrayOptions extends TableOptions {
   /** The dtype of regression targets in a separate array (default: that of the option `dtype`, or float32). */
   readonly labelsDtype?: 'float32' | 'float64'
 }
+
+/** Whether the options settle which columns have categories, as they do for the new rows of a model. */
+export const areTypesKnown = ({ categorical = 'auto', markers }: SelectingOptions): boolean =>
+  categorical !== 'auto' && (categorical.length === 0 || markers !== undefined)

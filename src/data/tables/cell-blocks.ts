@@ -149,7 +149,13 @@ async function* jsonCells(path: string, context: CellContext): AsyncGenerator<Ce
   const { known = [] } = context
   const cellOf = (record: Record<string, unknown>, name: string): unknown =>
     Object.hasOwn(record, name) ? record[name] : known.includes(name) ? undefined : null
-  for await (const block of recordsOf(path, context)) {
+  for await (const block of recordsOf(path, context, { takesColumns: (keys) => new Set(keys).isSupersetOf(new Set(known)) })) {
+    const { byKey } = block
+    if (byKey) {
+      const columns = [...byKey.values()]
+      yield detecting([...byKey.keys()], columns[0].length, (at) => [...columns[at]], typeOfValue)
+      continue
+    }
     const records = block.records.map((record) => respelled(Object(record) as Record<string, unknown>, known))
     const keys = new Set<string>()
     for (const record of records) for (const key in record) keys.add(key)

@@ -30,10 +30,13 @@ const shuffleStream = 44
 function comparable(rows: Dataset): Dataset {
   const { declared, categories, features } = rows
   if (!declared?.includes('free text')) return rows
-  const values = features.values.map((value, at) => {
-    const column = at % declared.length
-    return declared[column] === 'free text' && value >= 0 ? hashOfText(categories![column]![value]) % 2 ** 24 : value
-  })
+  const values = features.values.slice()
+  for (const [column, type] of declared.entries()) {
+    if (type !== 'free text') continue
+    const texts = categories![column]!
+    for (let at = column; at < values.length; at += declared.length)
+      if (values[at] >= 0) values[at] = hashOfText(texts[values[at]]) % 2 ** 24
+  }
   return changeDataset(rows, { features: { ...features, values } as Dataset['features'] })
 }
 

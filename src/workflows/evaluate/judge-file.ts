@@ -4,17 +4,20 @@ import { counted, formatPercent } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { alignRows, joinAligned } from '../../estimators/explain/aligned-rows.ts'
 import { knownColumns } from '../../estimators/explain/model-inputs.ts'
-import { permutationImportance } from '../../estimators/explain/permutation-importance.ts'
+import { importanceOf } from '../../estimators/explain/permutation-importance.ts'
 import { driversOf } from '../../estimators/trust/drivers.ts'
 import { fewRowsWarnings } from '../../estimators/trust/fit-warnings.ts'
 import { mainScore, type Scores } from '../../estimators/trust/held-out-scores.ts'
 import { type PredictedSample, sampleSize } from '../../estimators/trust/predicted-sample.ts'
 import { readProfile } from '../../estimators/trust/profile.ts'
 import type { Findings } from '../../estimators/trust/report/findings.ts'
-import { evenRows } from '../../estimators/trust/sample.ts'
+import { evenRows, evenSample } from '../../estimators/trust/sample.ts'
 import { seenShare } from '../../estimators/trust/seen-rows.ts'
 import { rankingOf, untested, type Verdict, verdictOf } from '../../estimators/trust/verdict.ts'
 import { type Warning, warningText } from '../../estimators/trust/warning.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { Pipeline } from '../../estimators/pipeline.ts'
+import { curveRowsOf, effortAfterScoring, fullEffort, noteOfFewer } from '../fit/effort.ts'
 import type { Truth } from './read-truth.ts'
 import { type PrintedNotes, printNotes } from '../predict/print-notes.ts'
 import { estimatorRows } from '../../estimators/estimator-answers.ts'
@@ -80,15 +83,26 @@ export async function judgeFile(
     return { scores, sample, notes: said.notes, warnings, verdict, importances: [], drivers: [] }
 
   const rows = joinAligned(alignRows('evaluate', pieces, model && knownColumns(model)))
+  const effort = model instanceof Pipeline ? effortAfterScoring(model, withTruth(rows, shuffled, rules), truth.sums.scored) : fullEffort
+  const truths = Array.from(evenRows(rows.rows, effort.maxSamples), (row) => shuffled[row]!)
   const score = async (x: Dataset): Promise<number> => {
-    const found = scoreSample(await answerer.answer(x, options, notes), shuffled, rules)
+    const found = scoreSample(await answerer.answer(x, options, notes), truths, rules)
     return scores.task === 'classes' && verdict.code === 'ranks-better' ? rankingOf(scores, found.sample).area : mainScore(found.scores)
   }
   const importances = await showLongWork(output, { title: 'feature importances', unit: 'columns' }, (onProgress) =>
-    permutationImportance({ score }, rows, { onProgress }),
+    importanceOf({ score }, evenSample(rows, effort.maxSamples), { nRepeats: effort.nRepeats, onProgress }, effort.places),
   )
-  const drivers = await withEncoderDevice(options.network ?? {}, () => driversOf(model, rows, importances, verdict))
+  if (effort.places) output.note(`note: ${noteOfFewer(effort.places, rows)}`)
+  const drivers = await withEncoderDevice(options.network ?? {}, () =>
+    driversOf(model, rows, importances, verdict, curveRowsOf(effort, rows)),
+  )
   return { scores, sample, notes: said.notes, warnings, verdict, importances, drivers }
+}
+
+function withTruth(rows: Dataset, sampled: readonly SampledRow[], { known, newClasses }: TruthRules): Dataset {
+  const [targets, shape] = [sampled.map(({ target }) => target), [rows.rows]]
+  if (known.length === 0) return changeDataset(rows, { target: { dtype: 'float64', shape, values: new Float64Array(targets) } })
+  return changeDataset(rows, { target: { dtype: 'int32', shape, values: new Int32Array(targets) }, classes: [...known, ...newClasses] })
 }
 
 /** The verdict on a file that has training rows of a model. Without a sketch, only its name and its length can show that. */

@@ -19,14 +19,7 @@ import { evenSample, evenValues } from '../../estimators/trust/sample.ts'
 import { isSent, receivedModel, type SentModel, sentModel } from '../../estimators/trust/sent-model.ts'
 import { rankingOf } from '../../estimators/trust/verdict.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
-
-/** Limits the work on importances. Each shuffle of each column needs a prediction, so they could take far longer than the fit. */
-export interface Effort {
-  readonly maxSamples: number
-  readonly nRepeats: number
-  /** The positions of the columns to shuffle (default: all). */
-  readonly places?: readonly number[]
-}
+import type { Effort } from './effort.ts'
 
 /** Rows in memory, and how to measure the importance of their columns. */
 interface Ranking extends WeightedRows, Effort {

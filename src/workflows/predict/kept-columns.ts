@@ -12,7 +12,7 @@ import { present } from '../../base/present.ts'
 import type { RowOptions } from './row-blocks.ts'
 import { type TrainedColumns, usedColumns } from '../../data/preprocessing/column-block.ts'
 import { respelled } from '../../data/preprocessing/column-places.ts'
-import { hasRecords, mapRecords } from './record-blocks.ts'
+import { type FromColumns, hasRecords, mapRecords } from './record-blocks.ts'
 import { sampledRows } from '../../data/readers/column-table.ts'
 import { isSeparatedText } from '../../data/tables/is-separated-text.ts'
 import { cellAt, type Cells, rowCount } from '../../data/tables/cells.ts'
@@ -80,10 +80,15 @@ function keptOfRecords({ path, keep }: KeptPlan, context: ReadContext, windowRow
     const value = Object.hasOwn(record, name) ? record[name] : undefined
     return Number.isNaN(value) ? '' : textOf(value).trim().normalize('NFC')
   }
-  return mapRecords(path, windowRows, context, (given) => {
+  const onlyKept: FromColumns = {
+    needs: keep,
+    records: (byKey, length) => Array.from({ length }, (_, row) => Object.fromEntries(keep.map((name) => [name, byKey.get(name)![row]]))),
+  }
+  const keptOf = (given: readonly unknown[]): KeptTexts => {
     const records = given.map((record) => respelled(Object(record) as Record<string, unknown>, keep))
     return Object.fromEntries(keep.map((name) => [name, { values: records.map((record) => textIn(record, name)) }]))
-  })
+  }
+  return mapRecords(path, windowRows, context, keptOf, onlyKept)
 }
 
 async function* keptFields({ path, keep, options: given }: KeptPlan, context: ReadContext): AsyncGenerator<KeptTexts> {

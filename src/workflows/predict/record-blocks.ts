@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import { partFiles } from '../../data/files/part-files.ts'
 import { CellFormats, type GivenFormats } from '../../data/preprocessing/cell-formats.ts'
+import { askedColumns, type TrainedColumns } from '../../data/preprocessing/column-block.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { recordsOf } from '../../data/readers/json.ts'
@@ -26,16 +27,25 @@ export async function hasListsOf(path: string, width: number): Promise<boolean> 
   return false
 }
 
+/** How to make records from columns, which are read much faster than objects. It applies to lines that have all keys of `needs`. */
+export interface FromColumns {
+  readonly needs: readonly string[]
+  records(byKey: ReadonlyMap<string, ArrayLike<unknown>>, rows: number): unknown[]
+}
+
 /** Converts the records of a file or its parts, at most `blockRows` at a time. An error names the part and its row. */
 export async function* mapRecords<Result>(
   path: string,
   blockRows: number,
   all: ReadContext & Pick<FileContext, 'before'>,
   convert: (records: readonly unknown[]) => Result | Promise<Result>,
+  fromColumns?: FromColumns,
 ): AsyncGenerator<Result> {
+  const takesColumns = (keys: readonly string[]): boolean => !!fromColumns && new Set(fromColumns.needs).isSubsetOf(new Set(keys))
   for (const { file, context } of withProgress(filesOf(all.split) ?? partFiles(path) ?? [path], all)) {
     let done = all.before?.inFile ?? 0
-    for await (const { records } of recordsOf(file, context))
+    for await (const { records: objects, byKey, lines } of recordsOf(file, context, { takesColumns })) {
+      const records = byKey ? fromColumns!.records(byKey, lines!.length) : objects
       for (const { start, end } of cutRange({ start: 0, end: records.length }, blockRows)) {
         try {
           yield await convert(records.slice(start, end))
@@ -44,8 +54,22 @@ export async function* mapRecords<Result>(
         }
         done += end - start
       }
+    }
   }
 }
+
+/** Makes a list of the training columns for each row. */
+const asLists = (like: TrainedColumns): FromColumns => ({
+  needs: askedColumns(like).map((at) => like.columns[at]!.name),
+  records(byKey, rows) {
+    const lists = Array.from({ length: rows }, () => new Array<unknown>(like.columns.length))
+    for (const [at, { name }] of like.columns.entries()) {
+      const values = byKey.get(name)
+      for (let row = 0; values && row < rows; row++) lists[row]![at] = values[row]
+    }
+    return lists
+  },
+})
 
 /** The state of {@link CellFormats}, as plain data. */
 export type RecordFormats = Pick<CellFormats, 'given' | 'decided'>
@@ -84,5 +108,7 @@ export function recordBlocks(
   context: FileContext,
 ): AsyncGenerator<Block> {
   const formats = context.formats ?? new CellFormats(given, decided)
-  return mapRecords(path, blockRowsFor(inputs.width), context, (records) => readRows(inputs, records, context.notes, formats))
+  // Some models read a list in another way than an object: as codes, or as the fields of a file without a header.
+  const lists = inputs.kind === 'columns' && !inputs.takesCodes && !inputs.like.fields ? asLists(inputs.like) : undefined
+  return mapRecords(path, blockRowsFor(inputs.width), context, (records) => readRows(inputs, records, context.notes, formats), lists)
 }
