@@ -2,7 +2,7 @@ import { restartText } from '../../../engine/records/run-outcome.ts'
 import { memoryNotes, type RunEvent, unsavedText } from '../../../run/options/events.ts'
 import { anySteps, type Preflight } from '../../../engine/records/record.ts'
 import { replacementText } from '../../../engine/records/run-outcome.ts'
-import { counted, formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime } from '../../../base/text/format.ts'
+import { counted, formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime, grouped } from '../../../base/text/format.ts'
 import type { Output } from '../../terminal/output.ts'
 import { createProgress } from '../../terminal/progress.ts'
 import type { Progress } from '../../../workflows/caller.ts'
@@ -180,7 +180,7 @@ export function preflightLine(preflight: Preflight, goesOn = false): string {
         ]),
     // The traffic of a system with roles is not known in advance, or only that of its score, which is below 16 bytes.
     ...(bytesPerStep < 16 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per worker and step`]),
-    ...(steps >= anySteps ? [] : [`${steps.toLocaleString('en-US')} ${goesOn ? 'more ' : ''}${steps === 1 ? 'step' : 'steps'}`]),
+    ...(steps >= anySteps ? [] : [`${grouped(steps)} ${goesOn ? 'more ' : ''}${steps === 1 ? 'step' : 'steps'}`]),
     // Shorter runs consist mostly of start-up time, which cannot be predicted.
     ...(expectedSeconds < 1 ? [] : [`about ${formatSeconds(expectedSeconds)}`]),
   ]
