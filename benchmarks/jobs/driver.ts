@@ -3,7 +3,7 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BenchContext, type BenchRow, median, relativeSpread } from '../../dist/experiments/bench/bench.js'
-import { runJob } from './compare.ts'
+import { runJob } from './timing.ts'
 import { onMpi } from './sides.ts'
 import { flights, type Table } from './tables.ts'
 

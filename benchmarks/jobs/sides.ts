@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { missingOf, python } from './python.ts'
 import type { Table } from './tables.ts'
+import type { TimedSide } from './timing.ts'
 
 export interface Job {
   /** `predict` applies the model that `boosting` has saved. */
@@ -15,14 +16,7 @@ export interface Job {
   readonly out: string
 }
 
-export interface Side {
-  readonly name: string
-  /** Says what to install, if the side cannot run. */
-  missing(): string | undefined
-  command(job: Job): readonly string[]
-  /** A command that runs at the same time. */
-  beside?(job: Job): readonly string[]
-}
+export type Side = TimedSide<Job>
 
 const estimators = {
   logistic: ['logistic-regression'],
@@ -36,7 +30,7 @@ const collections = { speech: ['list.csv', '--task', 'text'], masks: ['masks.csv
 const has = (program: string, flag: string): boolean => spawnSync(program, [flag]).status === 0
 const canPin = existsSync('/proc/self/status') && has('taskset', '--version')
 
-const bothCores = [0, 1]
+export const bothCores = [0, 1]
 
 /** The numbers of the cores that this process may use. */
 export function allowedCores(): number[] {
@@ -48,7 +42,7 @@ export function allowedCores(): number[] {
 }
 
 /** Keeps a command and its helper threads on some cores. @param cores - Their positions among those that this process may use */
-function pinned(cores: readonly number[], command: readonly string[]): readonly string[] {
+export function pinned(cores: readonly number[], command: readonly string[]): readonly string[] {
   if (!canPin) return command
   const allowed = allowedCores()
   return ['taskset', '-c', cores.map((at) => allowed[at % allowed.length]).join(), ...command]

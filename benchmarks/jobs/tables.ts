@@ -21,7 +21,7 @@ export interface Table {
 
 export const onlyNumbers = { categories: [], dates: [], texts: [] }
 
-function cached(name: string, { log }: BenchContext, write: (folder: string) => void): string {
+export function cached(name: string, { log }: BenchContext, write: (folder: string) => void): string {
   const folder = join(cacheFolder(), 'bench', 'jobs', name)
   if (existsSync(folder)) return folder
   log(`jobs: writing ${folder}`)

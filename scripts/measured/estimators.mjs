@@ -73,9 +73,11 @@ export function autofit() {
 }
 
 const jobsOfParts = (...parts) => results.jobs.filter(({ report }) => parts.some((part) => report.path.includes(`/${part}-`)))
-const withScores = { more: { 'Score, tutti / baseline': (row) => /^\w+ ([\d.]+ \/ .*)/.exec(row.note)?.[1] ?? '' } }
+const withScores = { more: { 'Score, tutti / baseline': (row) => /^\S+ ([\d.]+ \/ .*)/.exec(row.note)?.[1] ?? '' } }
 
 export const jobs = () => comparisonsByRun(jobsOfParts('flights', 'media'), withScores)
+
+export const drawn = () => comparisonsByRun(results.drawn, withScores)
 
 export function otherJobs() {
   const ofDriver = jobsOfParts('driver')

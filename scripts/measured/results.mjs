@@ -33,6 +33,7 @@ export const results = {
   classical: read('classical', 'epyc-avx2'),
   data: read('data', 'skylake'),
   encryption: read('allreduce', 'encryption-epyc-avx512'),
+  drawn: allOf('drawn'),
   faults: read('faults', 'skylake'),
   forecast: read('forecast', 'skylake'),
   forecastM3: read('forecast', 'm3-skylake'),

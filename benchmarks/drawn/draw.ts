@@ -1,0 +1,61 @@
+/** Draws one table for each estimator. Only the seed decides, so nobody can choose tables that suit tutti. */
+import { rng, type Rng } from '../../dist/base/rng.js'
+
+export interface DrawnTable {
+  readonly seed: number
+  readonly rows: number
+  /** The numbers of columns of each kind. */
+  readonly numbers: number
+  readonly categories: number
+  readonly texts: number
+  /** The number of classes, or 0 for a target of values, or undefined for none. */
+  readonly classes: number | undefined
+  readonly format: (typeof formats)[number]
+}
+
+export interface Learner {
+  readonly id: string
+  readonly learns: 'classes' | 'values' | 'nothing'
+  /** The options that make it do the work of its peer. */
+  readonly options?: readonly string[]
+  readonly takes: 'numbers' | 'categories' | 'texts'
+  /** Slow methods get smaller tables, so that no job takes minutes. */
+  readonly mostCells: number
+  readonly mostRows?: number
+  readonly mostColumns?: number
+}
+
+export const learners: readonly Learner[] = [
+  { id: 'logistic-regression', learns: 'classes', takes: 'texts', mostCells: 3e7 },
+  { id: 'ridge', learns: 'values', takes: 'categories', mostCells: 3e7 },
+  { id: 'lasso', learns: 'values', options: ['alpha=0.01'], takes: 'numbers', mostCells: 3e7 },
+  { id: 'linear-svm', learns: 'classes', takes: 'texts', mostCells: 1e7 },
+  { id: 'svm', learns: 'classes', takes: 'numbers', mostCells: 1e6, mostRows: 20_000 },
+  { id: 'gaussian-nb', learns: 'classes', takes: 'numbers', mostCells: 3e7 },
+  { id: 'k-neighbors', learns: 'classes', takes: 'numbers', mostCells: 4e6, mostRows: 60_000 },
+  { id: 'decision-tree', learns: 'classes', options: ['max-depth=10'], takes: 'categories', mostCells: 1e7 },
+  { id: 'random-forest', learns: 'classes', options: ['n-estimators=30', 'max-depth=12'], takes: 'categories', mostCells: 4e6 },
+  { id: 'hist-gradient-boosting', learns: 'values', options: ['early-stopping=false'], takes: 'categories', mostCells: 1e7 },
+  { id: 'k-means', learns: 'nothing', options: ['n-clusters=8'], takes: 'numbers', mostCells: 1e7 },
+  { id: 'gaussian-mixture', learns: 'nothing', options: ['n-components=8'], takes: 'numbers', mostCells: 4e6, mostColumns: 100 },
+  { id: 'isolation-forest', learns: 'nothing', takes: 'numbers', mostCells: 1e7 },
+]
+
+const formats = ['csv', 'csv.gz', 'parquet', 'jsonl', 'arrow'] as const
+const least = { columns: 10, rows: 1000 } as const
+
+/** Each order of magnitude is equally likely. */
+const between = (random: Rng, low: number, high: number): number => Math.round(low * (high / low) ** random.uniform())
+
+export function drawTable(learner: Learner, seed: number, isTiny: boolean): DrawnTable {
+  const { mostCells, mostRows = Infinity, mostColumns = 5000, takes, learns } = learner
+  const random = rng(seed, learners.indexOf(learner))
+  const widest = Math.min(mostColumns, mostCells / least.rows, Math.sqrt(mostCells))
+  const columns = between(random, least.columns, isTiny ? least.columns : widest)
+  const fewestRows = Math.max(least.rows, columns)
+  const rows = between(random, fewestRows, isTiny ? fewestRows : Math.min(mostRows, mostCells / columns))
+  const categories = takes === 'numbers' ? 0 : random.integer(Math.min(20, Math.floor(columns / 2)))
+  const texts = takes === 'texts' ? random.integer(2) : 0
+  const classes = { classes: 2 + random.integer(4), values: 0, nothing: undefined }[learns]
+  return { seed, rows, numbers: columns - categories - texts, categories, texts, classes, format: formats[random.integer(formats.length)]! }
+}
