@@ -99,6 +99,20 @@ describe('LinearSVC on wide sparse rows', () => {
     }
   })
 
+  test('also fits dense rows with more columns than rows, unless their values are large', async () => {
+    const denseRows = (scale: number) =>
+      data.fromArrays({
+        features: Float32Array.from({ length: 40 * width }, (_, at) => scale * Math.sin(at ** 2)),
+        shape: [40, width],
+        target: Int32Array.from({ length: 40 }, (_, row) => row % 2),
+      })
+    const own = await new LinearSVC({ tol: 1e-9 }).fit(denseRows(1))
+    const other = await new LinearSVC({ tol: 1e-9 }).fit(denseRows(1), { system: 'lin-newton-cg' })
+    expect(own.run_?.config.system).toBe('lin-dual')
+    expect(off(own.coef_, other.coef_)).toBeLessThan(1e-6)
+    expect((await new LinearSVC().fit(denseRows(100))).run_?.config.system).not.toBe('lin-dual')
+  })
+
   test('uses at most one worker per binary problem, with the same bits', async () => {
     for (const [classes, most] of [
       [2, 1],

@@ -21,7 +21,7 @@ import {
 } from './table-columns.ts'
 import type { SourceTypes } from './source-types.ts'
 import { manyTexts } from './table-feature.ts'
-import type { TableOptions } from './table-options.ts'
+import { numbersAmong, type TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
 import { plainColumns } from './table-dataset.ts'
 import type { TablePlan } from './splits/table-plan.ts'
@@ -151,6 +151,8 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
   const areNumbers = hasOnlyNumbers(blocks[0]) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
+  // A marker such as -999 could be among the few values that are kept.
+  const hasNumberMarks = numbersAmong(options.missingValues ?? []).length > 0
   const fields = columns.map((_, c) => {
     const [given, order] = [sample?.[c] ?? late?.get(c)?.values, days?.[c]]
     const parts = given ? [Array.from({ length }, (_, r) => given[r])] : blocks.map((block) => firstValues(block, c, length))
@@ -163,7 +165,7 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
           (names?.[c] === options.target ? textOfLabels(value) : '') ??
           ''),
     )
-    return (c === 0 || order || options.missingValues ? values : decisiveValues(values)).map(fieldOf)
+    return (c === 0 || order || hasNumberMarks ? values : decisiveValues(values)).map(fieldOf)
   })
   const lineOf = (row: number): number => line + row
   return findColumns({ area, path, width: columns.length, names, rows: [], columns: fields, lineOf, point: '.', days, types }, options)

@@ -57,7 +57,7 @@ async function readParquet(
   const { ParquetBuffers, ParquetTable } = await import('./parquet-table.ts')
   const piece = pieceOf(context.split)
   // A split of a wide table is shorter than a page, so a worker keeps its pages for its next split of this file.
-  const [kept, key] = [piece && thisWorker.kept, JSON.stringify({ ...piece, start: 0, end: 0 })]
+  const [kept, key] = [piece && thisWorker.kept, JSON.stringify([{ ...piece, start: 0, end: 0 }, options.ignore])]
   const buffers = kept?.take<InstanceType<typeof ParquetBuffers>>(key) ?? new ParquetBuffers({ hasOneFile: kept !== undefined })
   using _ = kept ? { [Symbol.dispose]: () => kept.leave(key, buffers) } : buffers
   const check = (): void => throwIfAborted(context.signal, `data: reading ${basename(path)}`)

@@ -32,7 +32,7 @@ interface LinearSVMOptions {
   /** Maximum number of iterations (default: 1000). */
   readonly maxIter?: number
   /**
-   * Seed of the order in which `LinearSVC` visits sparse rows with more than 1024 features. Other fits use no random numbers (default: 1).
+   * Seed of the order in which `LinearSVC` visits few or sparse rows with more than 1024 features. Other fits use no random numbers (default: 1).
    */
   readonly seed?: number
 }
@@ -117,7 +117,8 @@ const looks = 4096
 
 /** Whether dual coordinate descent, which visits one row at a time, is the better solver. */
 function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean {
-  if (!isSparse(data.features) || widthOf(data) <= mostProducts) return false
+  const hasFewRows = data.rows <= widthOf(data)
+  if (!(isSparse(data.features) || hasFewRows) || widthOf(data) <= mostProducts) return false
   if (hasRecipe(data.features) && sumOf(factsOf(data.features, data.normalize).map((split) => split.entries)) > mostEntries) return false
   let [entries, squares] = [0, 0]
   for (const values of storedValues(data.features)) {
@@ -126,6 +127,8 @@ function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean 
     const stride = Math.ceil(values.length / looks)
     for (let at = 0; at < values.length; at += stride) squares += stride * values[at] ** 2
   }
+  // Rows of many scaled columns are long, but nearly orthogonal if they are few. Newton's method would take fifty times as long.
+  if (hasFewRows && C * (squares + data.rows * interceptScaling ** 2) <= 2 * entries) return true
   return C * (squares / data.rows + interceptScaling ** 2) <= longestRows
 }
 
