@@ -65,11 +65,12 @@ test.each([2, 3])('LinearSVC finds the same weights for many columns with every 
   const target = Int32Array.from({ length: rows }, (_, i) => i % classes)
   const some = data.fromArrays({ features, shape: [rows, width], target })
   const options = { tol: 1e-7, C: 0.5 }
-  const own = await new LinearSVC(options).fit(some, { workers: 2 })
-  const other = await new LinearSVC(options).fit(some, { workers: 1, system: 'lin-lbfgs' })
-  expect(own.run_.config.system).toBe('lin-newton-cg')
-  const most = Math.max(...own.coef_.map((each, i) => Math.abs(each - other.coef_[i]!)))
-  expect(most).toBeLessThan(1e-5)
+  const own = await new LinearSVC(options).fit(some)
+  expect(own.run_.config.system).toBe('lin-dual')
+  for (const system of ['lin-newton-cg', 'lin-lbfgs']) {
+    const other = await new LinearSVC(options).fit(some, { workers: 2, system })
+    expect(Math.max(...own.coef_.map((each, i) => Math.abs(each - other.coef_[i]!)))).toBeLessThan(1e-5)
+  }
   expect(own.decisionFunction(some).length).toBe(classes === 2 ? rows : rows * classes)
 })
 
