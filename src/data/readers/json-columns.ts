@@ -4,7 +4,7 @@
  */
 
 const [space, quote, comma, minus, point, zero, nine, backslash, openObject, closeObject] = Buffer.from(' ",-.09\\{}')
-/** So many digits are exact in float64, and so is their quotient by a power of ten. */
+/** Up to 15 digits are exact in float64, so a division by a power of ten rounds them correctly. */
 const exactDigits = 15
 const powersOfTen = Array.from({ length: exactDigits + 1 }, (_, exponent) => Number(`1e${exponent}`))
 /** Matches the start of a nested value, and a long integer, which may be an id that must keep all its digits. */
@@ -15,6 +15,8 @@ export type JsonColumn = Float64Array | unknown[]
 
 /** The values of each key. Undefined if a line has any other form, or is invalid. */
 export function columnsOfLines(lines: readonly string[], keys: readonly string[]): JsonColumn[] | undefined {
+  // Each key takes at least five letters. Without this test, one long line among short ones would reserve far more memory than they need.
+  if (lines.some((line) => line.length < 5 * keys.length)) return undefined
   const scanner = new LineScanner(keys, lines.length)
   return lines.every((line, row) => scanner.read(line, row)) ? scanner.columns : undefined
 }

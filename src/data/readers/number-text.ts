@@ -51,7 +51,7 @@ const boundSign = /^(?:[<>]=?|[≤≥])\s*(?=[-+]?[.,]?\d)/
 export const boundOf = (text: string, point: DecimalPoint = '.'): number =>
   boundSign.test(text) ? numberOf(text.replace(boundSign, ''), point) : Number.NaN
 
-/** After so many more numbers with one separator than with the other, the rest of a wide sample is not read. */
+/** If one separator leads by 10,000 numbers, the rest of a wide sample is not read. */
 const clearLead = 10_000
 
 /**

@@ -3,7 +3,7 @@ import type { NumericArray } from '../../base/memory/dtype.ts'
 import { borrowWorkbench } from '../metrics/workbench.ts'
 import { scrambled } from './fold-plan.ts'
 
-/** So many rows stay in the processor's cache while their columns are read one after the other. */
+/** The number of rows that stay in the processor's cache while their columns are read one after the other. */
 export const cachedRows = (width: number): number => Math.ceil(2 ** 15 / width)
 
 /** A hash of some columns of each row. It depends only on their values, and not on their dtype. */
