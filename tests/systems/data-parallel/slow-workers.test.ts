@@ -64,7 +64,12 @@ describe('the defaults keep the score', () => {
     'of %s with the worst staleness',
     slowExcept(0),
     async (system) => {
-      for (const rank of [0, 1]) expect(await scoreOf({ system, workers: 2, ...slowed(rank, 10_000) })).toBeGreaterThan(0.835)
+      // Even without a slow worker, the scores of downpour differ by two points between seeds.
+      const seeds = [0, 1, 2, 3]
+      for (const rank of [0, 1]) {
+        const scores = await Array.fromAsync(seeds, (seed) => scoreOf({ system, seed, workers: 2, ...slowed(rank, 10_000) }))
+        expect(total(scores) / seeds.length).toBeGreaterThan(0.835)
+      }
     },
   )
 
