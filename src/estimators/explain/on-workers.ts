@@ -15,7 +15,7 @@ import type { RowDetails } from './explain.ts'
 import { explainableFrom, modelBytes } from './model-bytes.ts'
 import { chosenClass, openOutputs, predictedClasses } from './model-outputs.ts'
 import { averageRows } from './partial-dependence.ts'
-import { type Scoring, shuffleColumns } from './permutation-importance.ts'
+import { shuffleColumns } from './permutation-importance.ts'
 import type { Request } from './run-work.ts'
 import { chooseMethod, splitRows } from './split-rows.ts'
 import type { Setting } from './explainer.ts'
@@ -46,7 +46,7 @@ export async function openWork(method: ExplainingId, site: ExplainingSite, examp
   const features = request ? datasetOf(request.layout, placed.features.values) : alignRows(method, [placed])[0]
   const rows = changeDataset(features, { target: placed.target, classes: request?.classes ?? placed.classes })
   const places = (): number[] => (request?.details as number[] | undefined) ?? upTo(widthOf(rows))
-  if (method === 'permutation') return shuffleColumns(model as Scoring, rows, options.repeats!, site.seed, places())
+  if (method === 'permutation') return shuffleColumns(model, rows, { repeats: options.repeats!, seed: site.seed, places: places() })
   const outputs = await openOutputs(model, rows)
   const work =
     method === 'pdp'

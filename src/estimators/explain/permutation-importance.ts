@@ -15,6 +15,8 @@ import { upTo } from '../../base/up-to.ts'
 import { alignRows } from './aligned-rows.ts'
 import { type Explainable, taskOf } from './model-outputs.ts'
 import { usesWorkers, withWorkersFor, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
+import type { Pipeline } from '../pipeline.ts'
+import { shuffledRows } from './shuffled-rows.ts'
 import type { RowRange } from '../../data/rows/row-numbers.ts'
 
 /** The importance of one feature to a model. */
@@ -57,12 +59,16 @@ export async function permutationImportance(
   return await importanceOf(model, rows, options)
 }
 
+/** Another score than the model's own. Its argument may be the last step of the model, which then gets prepared rows. */
+export type OtherScore<Model> = (model: Model | Pipeline) => Scoring
+
 /** @param chosen - The positions of the columns to shuffle (default: all) */
-export async function importanceOf(
-  model: Scoring,
+export async function importanceOf<Model extends object>(
+  model: Model,
   rows: Dataset,
   options: ImportanceOptions,
   chosen?: readonly number[],
+  otherScore?: OtherScore<Model>,
 ): Promise<Importance[]> {
   using _warnings = warningScope()
   const who = 'permutationImportance'
@@ -74,8 +80,8 @@ export async function importanceOf(
   const evenly = (): Int32Array => Int32Array.from({ length: maxSamples }, (_, i) => Math.floor((i * rows.rows) / maxSamples))
   const some = rows.rows > maxSamples ? take(rows, evenly()) : rows
   const places = chosen ?? upTo(widthOf(some))
-  const canDivide = (taskOf(model) ?? 'nothing') !== 'nothing'
-  const how = canDivide ? withWorkersFor(options, model as Explainable, some, places.length * nRepeats) : options
+  const canDivide = !otherScore && (taskOf(model) ?? 'nothing') !== 'nothing'
+  const how = canDivide ? withWorkersFor(options, model as unknown as Explainable, some, places.length * nRepeats) : options
   let drops: Float64Array
   if (usesWorkers(how)) {
     if (!canDivide)
@@ -83,11 +89,11 @@ export async function importanceOf(
         `${who}: the workers cannot divide this score — expected a classifier or a regressor (leave out workers and fabric)`,
       )
     // The model reports invalid rows before any worker starts.
-    await model.score(some)
+    await (model as Scoring).score(some)
     const labelled = changeDataset(alignRows(who, [some])[0], { target: some.target, classes: some.classes })
     const run = { system: 'permutation', systemOptions: { repeats: nRepeats }, rows: labelled, details: places } as const
     drops = await workOnWorkers({ ...run, model: model as unknown as Explainable }, places.length, how)
-  } else drops = await workHere(shuffleColumns(model, some, nRepeats, seed, places), options)
+  } else drops = await workHere(shuffleColumns(model, some, { repeats: nRepeats, seed, places, otherScore }), options)
   return rankedColumns(some, places, drops)
 }
 
@@ -103,12 +109,21 @@ export function rankedColumns({ featureNames }: Dataset, places: readonly number
 /** The random stream for the shuffles. */
 const importanceStream = 11
 
+interface Shuffling<Model> {
+  readonly repeats: number
+  readonly seed: number
+  readonly places: readonly number[]
+  readonly otherScore?: OtherScore<Model> | undefined
+}
+
 /** Each step measures the drop in the score for one column. */
-export function shuffleColumns(model: Scoring, rows: Dataset, repeats: number, seed: number, places: readonly number[]): Work {
-  const width = widthOf(rows)
-  const { features } = rows
-  const values = features.values.slice()
-  const shuffled = changeDataset(rows, { features: { ...features, values } as Dataset['features'], source: undefined, test: undefined })
+export function shuffleColumns<Model extends object>(
+  given: Model,
+  raw: Dataset,
+  { repeats, seed, places, otherScore }: Shuffling<Model>,
+): Work {
+  const { model: used, rows, shuffled } = shuffledRows(given, raw)
+  const model = otherScore?.(used) ?? (used as Scoring)
   let before: number | undefined
   return {
     steps: places.length,
@@ -120,10 +135,8 @@ export function shuffleColumns(model: Scoring, rows: Dataset, repeats: number, s
       let after = 0
       for (let time = 0; time < repeats; time++) {
         const order = permutation(seed, importanceStream, rows.rows, column * repeats + time)
-        for (const [row, other] of order.entries()) values[row * width + column] = features.values[other * width + column]
-        after += (await score(shuffled)) / repeats
+        after += (await score(shuffled(column, order))) / repeats
       }
-      for (let at = column; at < values.length; at += width) values[at] = features.values[at]
       return Float64Array.of(before - after)
     },
     topImportance: ([drop]) => drop,

@@ -4,7 +4,7 @@ import { counted, formatPercent } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { alignRows, joinAligned } from '../../estimators/explain/aligned-rows.ts'
 import { knownColumns } from '../../estimators/explain/model-inputs.ts'
-import { importanceOf } from '../../estimators/explain/permutation-importance.ts'
+import { importanceOf, type Scoring } from '../../estimators/explain/permutation-importance.ts'
 import { driversOf } from '../../estimators/trust/drivers.ts'
 import { fewRowsWarnings } from '../../estimators/trust/fit-warnings.ts'
 import { mainScore, type Scores } from '../../estimators/trust/held-out-scores.ts'
@@ -22,7 +22,7 @@ import type { Truth } from './read-truth.ts'
 import { type PrintedNotes, printNotes } from '../predict/print-notes.ts'
 import { estimatorRows } from '../../estimators/estimator-answers.ts'
 import { isTable } from '../../data/is-table.ts'
-import type { AnswerOptions } from '../../nn/inference/answerer.ts'
+import { type AnswerOptions, answerer as answererOf } from '../../nn/inference/answerer.ts'
 import type { Answers } from '../../nn/inference/prediction.ts'
 import type { RowJob } from '../predict/jobs/row-job.ts'
 import { receivedBlock } from '../predict/jobs/sent-block.ts'
@@ -85,12 +85,18 @@ export async function judgeFile(
   const rows = joinAligned(alignRows('evaluate', pieces, model && knownColumns(model)))
   const effort = model instanceof Pipeline ? effortAfterScoring(model, withTruth(rows, shuffled, rules), truth.sums.scored) : fullEffort
   const truths = Array.from(evenRows(rows.rows, effort.maxSamples), (row) => shuffled[row]!)
-  const score = async (x: Dataset): Promise<number> => {
-    const found = scoreSample(await answerer.answer(x, options, notes), truths, rules)
-    return scores.task === 'classes' && verdict.code === 'ranks-better' ? rankingOf(scores, found.sample).area : mainScore(found.scores)
-  }
+  const scoringOf = (used: object): Scoring => ({
+    async score(x) {
+      const answers = await (used instanceof Pipeline ? used[answererOf]() : answerer).answer(x, options, notes)
+      const found = scoreSample(answers, truths, rules)
+      return scores.task === 'classes' && verdict.code === 'ranks-better' ? rankingOf(scores, found.sample).area : mainScore(found.scores)
+    },
+  })
+  const some = evenSample(rows, effort.maxSamples)
   const importances = await showLongWork(output, { title: 'feature importances', unit: 'columns' }, (onProgress) =>
-    importanceOf({ score }, evenSample(rows, effort.maxSamples), { nRepeats: effort.nRepeats, onProgress }, effort.places),
+    withEncoderDevice(options.network ?? {}, () =>
+      importanceOf(model ?? answerer, some, { nRepeats: effort.nRepeats, onProgress }, effort.places, scoringOf),
+    ),
   )
   if (effort.places) output.note(`note: ${noteOfFewer(effort.places, rows)}`)
   const drivers = await withEncoderDevice(options.network ?? {}, () =>

@@ -39,7 +39,12 @@ export const shuffleColumn: ItemTask<Ranking & { readonly model: SentModel }, nu
   name: 'shuffleColumn',
   start(ranking) {
     const { model, rows, nRepeats } = ranking
-    const work = shuffleColumns(scoringOf(receivedModel(model), ranking), rows, nRepeats, 1, upTo(widthOf(rows)))
+    const work = shuffleColumns(receivedModel(model), rows, {
+      repeats: nRepeats,
+      seed: 1,
+      places: upTo(widthOf(rows)),
+      otherScore: (used) => scoringOf(used, ranking),
+    })
     return async (column) => (await work.partOf(column, 0, 1))[0]
   },
 }
@@ -56,7 +61,7 @@ export async function rankColumns(
   if (!lazyOf(table.features) && !weights && !ranking.byArea) return await importanceOf(model, rows, { ...options, ...threads }, places)
   const some = { ...ranking, rows: evenSample(rows, maxSamples), weights: weights && evenValues(weights, maxSamples) }
   const sent = isSparse(rows.features) ? model : sentModel(model, table)
-  if (!isSent(sent)) return await importanceOf(scoringOf(model, some), some.rows, options, places)
+  if (!isSent(sent)) return await importanceOf(model, some.rows, options, places, (used) => scoringOf(used, some))
   const drops: number[] = []
   for await (const drop of workersOfRows(table)!.run(shuffleColumn, { ...some, model: sent }, places))
     onProgress({ done: drops.push(drop), total: places.length })
