@@ -74,6 +74,8 @@ const inner = [
 
 /** The programs that are started most often, with their entry modules. */
 const programs = {
+  // The loader of the code cache needs a file of its own, because the files that it imports cannot use it.
+  loader: ['code-cache.js'],
   cli: ['cli/program.js'],
   api: ['index.js'],
   ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],

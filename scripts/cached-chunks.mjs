@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { init, parse } from 'es-module-lexer/minimal'
 
 /** A smaller file is parsed faster than two more files are read. */
-const largeBytes = 80_000
+const largeBytes = 30_000
 /** The marks of es-module-lexer in `d`. Other values are the positions of calls of `import`. */
 const [staticImport, importMeta] = [-1, -2]
 

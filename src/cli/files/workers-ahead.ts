@@ -6,16 +6,24 @@ import { partFiles, totalBytes } from '../../data/files/part-files.ts'
 import type { WorkerOptions } from '../../data/readers/splits/worker-options.ts'
 import { fabricOf } from '../../fabric/host-choice.ts'
 import { startWorkers } from '../../run/launch/start-workers.ts'
+import { loadModelCode } from '../../workflows/predict/jobs/load-task.ts'
+import { upTo } from '../../base/up-to.ts'
 
 type Flags = WorkerOptions & { readonly rows?: number }
 
 const splittable = /\.(parquet|[ct]sv|jsonl|ndjson)$/i
 
-/** The reader finds these threads, because callers with equal options share them. If it needs none, they end after a few seconds. */
-export async function startWorkersAhead(paths: readonly string[], flags: Flags): Promise<void> {
+/**
+ * The reader finds these threads, because callers with equal options share them. If it needs none, they end after a few seconds.
+ * @param needsModel - Whether their first task applies a model
+ */
+export async function startWorkersAhead(paths: readonly string[], flags: Flags, { needsModel = false } = {}): Promise<void> {
   try {
-    const workers = threadsFor(paths, flags)
-    if (workers > 1) await startWorkers({ workers, ...present({ restarts: flags.restarts }) })[Symbol.asyncDispose]()
+    const count = threadsFor(paths, flags)
+    if (count <= 1) return
+    await using workers = startWorkers({ workers: count, ...present({ restarts: flags.restarts }) })
+    // The first real task reports a failure.
+    if (needsModel) Array.fromAsync(workers.run(loadModelCode, undefined, upTo(count), { places: 'blocks' })).catch(() => {})
   } catch {
     // The command reports a wrong path or flag later.
   }

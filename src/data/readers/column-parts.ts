@@ -59,6 +59,7 @@ export async function readColumnFiles(
       if (file.rows === 0) continue
       const like = first ?? (settled ? { names: settled.columns.names, width: settled.columns.roles.length } : file)
       const order = columnOrder(area, name, namesOf(like), namesOf(file))
+      wanted.ignored ??= ignoredByName(namesOf(like), options)
       const days = order.map((place) => file.days[place])
       const ofTable = days.map((own, column) => (late.has(column) ? late.get(column)!.days : own))
       const types = order.map((place, column) => (late.has(column) ? late.get(column)!.type : file.types?.[place]))
@@ -114,7 +115,7 @@ async function lateColumns(
     await using file = await open(name)
     if (file.rows === 0) continue
     const order = columnOrder(area, name, names, namesOf(file))
-    for await (const block of file.blocks(order, { skip: 0, ignored: found })) {
+    for await (const block of file.blocks(order, { skip: 0, ignored: found, areTypesKnown: true })) {
       for (const [column, place] of order.entries()) {
         const all = found.has(column) ? [] : firstValues(block, column, block.rows)
         const row = all.findIndex(isPresent)
@@ -128,6 +129,12 @@ async function lateColumns(
     }
   }
   return late
+}
+
+/** These columns need no sample. The first one is the exception, because its values show whether it is an index. */
+function ignoredByName(names: readonly string[], { ignore }: TableOptions): Set<number> {
+  const named = new Set(ignore)
+  return new Set([...names.keys()].filter((column) => column > 0 && named.has(names[column])))
 }
 
 function namesOf({ names, width }: Pick<ColumnFile, 'names' | 'width'>): readonly string[] {

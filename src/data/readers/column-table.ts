@@ -50,8 +50,9 @@ export interface ColumnBlock {
 export interface Wanted {
   /** Number of rows that are still to be skipped. */
   skip: number
-  /** The ignored columns. Undefined until the column types have been detected. */
+  /** The ignored columns. More may follow when the types are known. */
   ignored?: ReadonlySet<number>
+  areTypesKnown?: boolean
   /** The names of the columns whose long integers need not keep their digits. */
   mayRound?: ReadonlySet<string>
 }
@@ -109,8 +110,8 @@ async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>, enough: number):
 
 /** The first values of column `c`, whether they are cells or not. */
 export function firstValues({ columns, cells, texts, rows }: Omit<ColumnBlock, 'path'>, c: number, most: number): unknown[] {
-  const values = new Array<unknown>(Math.min(rows, most))
   const [column, first] = [columns[c], c * (cells?.columnStep ?? 0)]
+  const values = new Array<unknown>(Math.min(column?.length ?? rows, rows, most))
   if (column) for (let r = 0; r < values.length; r++) values[r] = column[r]
   else if (cells!.pooled?.has(c)) {
     const textAt = cachedByValue((id: number) => (id > 0 ? texts!.unchanged(id) : Number.NaN))
@@ -129,11 +130,14 @@ function numbersIn(cells: Float64Array): number[] {
 /** Shortens a sample of small numbers to those that decide its type: the first few, one that is no flag, and one that is no code. */
 function decisiveValues(values: readonly unknown[]): readonly unknown[] {
   const kept: number[] = []
-  let [areFlags, areCodes] = [true, true]
-  for (const value of values) {
+  let areFlags = true
+  let areCodes = true
+  for (let row = 0; row < values.length; row++) {
+    const value = values[row]
     if (typeof value !== 'number' || Math.abs(value) >= 1e7) return values
-    if (Number.isNaN(value)) continue
-    const [isFlag, isCode] = [value === 0 || value === 1, Number.isInteger(value) && value >= 0]
+    if (Number.isNaN(value) || (kept.length >= fewRows && !areCodes)) continue
+    const isFlag = value === 0 || value === 1
+    const isCode = Number.isInteger(value) && value >= 0
     if (kept.length < fewRows || (areFlags && !isFlag) || (areCodes && !isCode)) kept.push(value)
     areFlags &&= isFlag
     areCodes &&= isCode
@@ -142,7 +146,7 @@ function decisiveValues(values: readonly unknown[]): readonly unknown[] {
 }
 
 export const hasOnlyNumbers = ({ areNumbers, columns, texts }: Omit<ColumnBlock, 'path'>): boolean =>
-  areNumbers ?? (!texts && columns.every((column) => column === undefined))
+  areNumbers ?? (!texts && columns.every((column) => !column?.length))
 
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
   const { names, sample, late, days, types } = facts()
@@ -156,7 +160,7 @@ function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnB
   const fields = columns.map((_, c) => {
     const [given, order] = [sample?.[c] ?? late?.get(c)?.values, days?.[c]]
     const parts = given ? [Array.from({ length }, (_, r) => given[r])] : blocks.map((block) => firstValues(block, c, length))
-    const values = parts[0].concat(...parts.slice(1)).slice(0, length)
+    const values = parts.length === 1 ? parts[0] : parts.flat().slice(0, length)
     // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
     const fieldOf = cachedByValue((value) =>
       value === Infinity || value === -Infinity
@@ -228,7 +232,7 @@ export class ColumnReader {
       for (let from = skipped, count = 0; from < block.rows && table.rows < limit; from += count) {
         // The first pieces are short, because their rows decide how the target and the categories are stored.
         const most = Math.min(Math.max(recordsAtOnce, table.rows), block.cells?.missing.length ?? recordsAtOnce)
-        count = Math.min(most, block.rows - from)
+        count = Math.min(most, block.rows - from, limit - table.rows)
         const at = block.cells ? from : 0
         if (cells.forgetIfMany()) table.forgetTexts()
         table.add(cells.fill(block, at, from, count, table.label.wantsText), at, 1, count, (r) => lineIn(block, from + r), limit)
@@ -259,6 +263,7 @@ export class ColumnReader {
     const table = new Table(found, options, (number) => cells.textAt(number), rows, this.#source.parts.split?.room)
     table.merged = new MergedTexts(found, (number) => cells.sourceText(number))
     this.wanted.skip = options.skipRows ?? 0
+    this.wanted.areTypesKnown = true
     this.wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))
     this.wanted.mayRound = new Set(found.names?.filter((_, c) => /numeric|ignored/.test(found.roles[c]) && !refusesNumbers(found, c)))
     return { table, cells, plan }

@@ -45,7 +45,7 @@ export async function csvColumns(
   options: CsvOptions,
 ): Promise<readonly { readonly column: number; readonly name?: string }[]> {
   // The empty lists turn off type detection, so every feature column gets the role `numeric`.
-  for await (const { columns } of csvRecords(path, { ...options, categorical: [], dates: [] }, {})) {
+  for await (const { columns } of csvRecords(path, { ...options, categorical: [], dates: [], rows: 1 }, {})) {
     const { names, roles } = columns
     return roles.flatMap((role, column) => (role === 'numeric' ? [{ column, ...(names ? { name: names[column] } : {}) }] : []))
   }

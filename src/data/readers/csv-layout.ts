@@ -21,7 +21,7 @@ const comparedBytes = 2 ** 16
 const comparedRows = 200
 const sampledRecords = 1000
 /** Limits the sample, so that very wide tables are not read twice. */
-const sampledFields = { usual: 200_000, withKnownTypes: 50_000 } as const
+const sampledFields = { usual: 200_000, withKnownTypes: 10_000 } as const
 
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undefined {

@@ -186,6 +186,8 @@ function addValues(keys: Keys, key: string, more: JsonColumn): void {
 
 interface RecordUse {
   readonly wanted?: Wanted
+  /** A caller that may need only the first records lowers this number (default: 1000). */
+  readonly linesAtOnce?: number
   /** Whether the caller takes records with these keys in {@link Records.byKey}, which is faster (default: no). */
   readonly takesColumns?: (keys: readonly string[]) => boolean
 }
@@ -216,7 +218,7 @@ export async function* recordsOf(path: string, context: ReadContext, use: Record
       texts.push(text.trim())
       numbers.push(first + i)
     }
-    if (texts.length < 1000) continue
+    if (texts.length < (use.linesAtOnce ?? 1000)) continue
     yield { path, line, lines: numbers, ...parsedLines(texts, path, numbers, use) }
     texts = []
     numbers = []

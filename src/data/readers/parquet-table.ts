@@ -216,7 +216,7 @@ export class ParquetTable {
       if (before >= rows) continue
       const needed = columns.filter((_, c) => !wanted.ignored?.has(c)).map(({ chunks }) => bytesOfChunk(chunks[g]))
       // Before the column types are known, the caller may need only the first rows.
-      this.#file.expect?.(needed, wanted.ignored !== undefined && rows - before === next - first)
+      this.#file.expect?.(needed, wanted.areTypesKnown === true && rows - before === next - first)
       // The pool may forget the texts of a page.
       for (const [c, column] of columns.entries())
         numbers[c]?.load(this.#file, column.chunks[g], before, buffers.hasOneFile && !cells.pooled!.has(c))
@@ -228,7 +228,7 @@ export class ParquetTable {
           break
         }
         // The first block is short, because the caller may need only these rows, and uses them to decide which columns to ignore.
-        end = Math.min(rows, start + (wanted.ignored ? valueRows : blockRows))
+        end = Math.min(rows, start + (wanted.areTypesKnown ? valueRows : blockRows))
         const values = await Promise.all(
           columns.map(async (column, c) =>
             wanted.ignored?.has(c) ? [] : numbers[c] ? undefined : await this.#values(column, g, first + start, first + end),

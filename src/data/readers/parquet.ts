@@ -40,6 +40,15 @@ export async function parquetSize(path: string): Promise<{ readonly rows: number
   }
 }
 
+/** The names in the footer of a file, without the index of a pandas frame. Even one row would need a page of every column. */
+export async function parquetNames(path: string): Promise<string[]> {
+  const { ParquetTable } = await import('./parquet-table.ts')
+  await using file = await openFileBytes(path)
+  const table = await ParquetTable.open(file).catch((error: unknown) => Promise.reject(unreadable(path, error)))
+  const index = indexNames(table.note('pandas'), {})
+  return table.names.filter((name) => !index.includes(name))
+}
+
 export function unreadable(path: string, error: unknown): Error {
   if (error instanceof TuttiError) return error
   const got = messageOf(error).split('\n')[0]
@@ -83,7 +92,7 @@ async function readParquet(
           const ordered = order.map((place) => names[place])
           try {
             const rowBytes = totalBytes([part]) / table.rows
-            const first = wanted.ignored ? undefined : await parts.workers?.firstBlock(part, ordered, firstRows)
+            const first = wanted.areTypesKnown ? undefined : await parts.workers?.firstBlock(part, ordered, firstRows)
             if (first) yield first
             for await (const block of table.blocks(ordered, wanted, buffers, check, { ...range, start: first?.rows ?? range.start })) {
               yield block

@@ -125,7 +125,8 @@ function usualTarget(
 ): string {
   const isCalled = (wanted?: string) => (each: string) => each.toLowerCase() === wanted?.toLowerCase()
   const { target } = model
-  const spare = names.filter((each) => each !== weight && !featuresOf(model).some((column) => isCalled(column.name)(each)))
+  const features = new Set(featuresOf(model).map(({ name }) => name.toLowerCase()))
+  const spare = names.filter((each) => each !== weight && !features.has(each.toLowerCase()))
   const found =
     spare.length === 1 && target === undefined ? spare[0] : spare.find(isCalled(target ?? names.findLast((each) => each !== weight)))
   if (found === undefined) throw fault(file, 'no target', `the column ${target ?? 'that the model predicts'}`, listed(names))
@@ -159,5 +160,5 @@ async function findTruth(
   // A header may consist of numbers, so a name is safer than a position.
   const keep = places.map((place) => (names.includes(String(place)) || inFolders.includes(names[place]!) ? names[place]! : String(place)))
   const keys = places.map((place) => (found[0]?.name === undefined ? `column${place}` : names[place]!))
-  return { name: names[at]!, keys, kept: { keep, plan: await planKept(file, keep, options) } }
+  return { name: names[at]!, keys, kept: { keep, plan: await planKept(file, keep, options, given) } }
 }

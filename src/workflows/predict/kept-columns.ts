@@ -4,6 +4,8 @@ import { csvRecords } from '../../data/readers/csv-records.ts'
 import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { onlyInFolders } from '../../data/readers/folder-columns.ts'
+import { parquetNames } from '../../data/readers/parquet.ts'
+import { partFiles } from '../../data/files/part-files.ts'
 import { readNeeded } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../data/read-context.ts'
@@ -40,13 +42,14 @@ export interface KeptPlan {
 /**
  * Finds the columns of `--keep`, which are read separately from the features.
  * @param keep - Column names, or numbers from 0
+ * @param known - The result of {@link columnNames}, if the caller has it
  * @throws {ConfigError} for an unknown column, or a file without columns
  */
-export async function planKept(path: string, keep: readonly string[], given: RowOptions): Promise<KeptPlan> {
+export async function planKept(path: string, keep: readonly string[], given: RowOptions, known?: readonly string[]): Promise<KeptPlan> {
   if (await isSeparatedText(path)) return { path, keep, options: given }
   const { options } = await findReader(path)
   if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
-  const stored = await columnNames(path, given)
+  const stored = known ?? (await columnNames(path, given))
   const names = [...stored, ...onlyInFolders(path, stored, keep)]
   const keys = [...new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]))]
   return { path, keep: keys, options: { ...(await allColumns(path, given)), keys, ignore: names.filter((name) => !keys.includes(name)) } }
@@ -95,7 +98,7 @@ async function* keptFields({ path, keep, options: given }: KeptPlan, context: Re
   const { header, delimiter, headerRow, encoding } = given
   const select = (width: number, names: readonly string[] | undefined): number[] =>
     keep.map((column) => columnIndex('--keep', column, width, names))
-  const options = { target: 'none', select, ...present({ header, delimiter, headerRow, encoding }) }
+  const options = { target: 'none', select, categorical: [], ...present({ header, delimiter, headerRow, encoding }) }
   const records = csvRecords(path, options, context, { keepsEmpty: true, forgetsTexts: true })
   for await (const block of records) {
     const { names, roles } = block.columns
@@ -114,9 +117,9 @@ export async function nextRows(rows: AsyncGenerator<KeptRow>, count: number): Pr
 
 /** Finds a likely ID column: the first column of the file that was present in training, but that the model does not use. */
 export async function idColumn(path: string, like: TrainedColumns, { target, ...options }: RowOptions): Promise<string | undefined> {
-  if (!(await isSeparatedText(path))) return undefined
   const used = usedColumns(like)
   const unused = new Set(like.columns.flatMap(({ name }, at) => (used.has(at) ? [] : [name])))
+  if (unused.size === 0 || !(await isSeparatedText(path))) return undefined
   return (await csvColumns(path, { ...options, target: 'none' })).find(({ name }) => name !== undefined && unused.has(name))?.name
 }
 
@@ -127,8 +130,9 @@ async function allColumns(path: string, { sheet, headerRow, header, encoding }: 
   return { ...Object.fromEntries(layout), target: 'none', dtype: 'float64' }
 }
 
-/** The columns of a table that is not separated text. Those of lists and objects, which cannot be read, come last. */
+/** The columns of a table that is not separated text. Without a list of them in the file, those of lists and objects come last. */
 export async function columnNames(path: string, given: RowOptions, ignore: readonly string[] = []): Promise<readonly string[]> {
+  if ((await findReader(path)).id === 'parquet') return await parquetNames(partFiles(path)?.[0] ?? path)
   try {
     const options = { ...(await allColumns(path, given)), rows: 1, ignore }
     const { featureNames = [] } = await readNeeded(path, options, { needs: (names) => names.map(() => 'text') })

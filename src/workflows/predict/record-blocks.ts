@@ -42,9 +42,10 @@ export async function* mapRecords<Result>(
   fromColumns?: FromColumns,
 ): AsyncGenerator<Result> {
   const takesColumns = (keys: readonly string[]): boolean => !!fromColumns && new Set(fromColumns.needs).isSubsetOf(new Set(keys))
+  const linesAtOnce = Math.min(blockRows, 1000)
   for (const { file, context } of withProgress(filesOf(all.split) ?? partFiles(path) ?? [path], all)) {
     let done = all.before?.inFile ?? 0
-    for await (const { records: objects, byKey, lines } of recordsOf(file, context, { takesColumns })) {
+    for await (const { records: objects, byKey, lines } of recordsOf(file, context, { takesColumns, linesAtOnce })) {
       const records = byKey ? fromColumns!.records(byKey, lines!.length) : objects
       for (const { start, end } of cutRange({ start: 0, end: records.length }, blockRows)) {
         try {
@@ -71,6 +72,9 @@ const asLists = (like: TrainedColumns): FromColumns => ({
   },
 })
 
+/** The formats are searched in blocks of this size. */
+const searchedValues = 2 ** 16
+
 /** The state of {@link CellFormats}, as plain data. */
 export type RecordFormats = Pick<CellFormats, 'given' | 'decided'>
 
@@ -92,7 +96,7 @@ export async function recordFormats(
     return decideDates(inputs.like, records, formats) && hasAll
   }
   let isEmpty = true
-  for await (const isSettled of mapRecords(path, blockRowsFor(inputs.width), present({ signal }), isSettledBy)) {
+  for await (const isSettled of mapRecords(path, Math.ceil(searchedValues / inputs.width), present({ signal }), isSettledBy)) {
     isEmpty = false
     if (isSettled) break
   }

@@ -54,8 +54,8 @@ export function nameOfData(path: string): string {
   return (remoteKind(path) ? remoteName(path) : sourceName(path)).replace(/(\.[a-z]+)+$/i, '')
 }
 
-/** Smaller files are read so quickly that no early check is needed. */
-const quickBytes = 2 ** 23
+/** A smaller table is read in seconds, and the exact check follows then. An early one would add a third to that time. */
+const quick = { bytes: 2 ** 27, rows: 2 ** 22 } as const
 
 /** The options of a run that decide who reads a large table, and which ids it must keep. */
 export interface ReadBy extends WorkerOptions {
@@ -120,7 +120,12 @@ export async function readUserFile(source: string, settings: FileSettings, outpu
     ...(image && 'resize' in known && { resize: image }),
   }
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
-  const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
+  const countRows = async (): Promise<number> => {
+    // Even if they are compressed, that many rows have this size.
+    if (sourceBytes(path) <= 2 * quick.rows) return 0
+    const expected = Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0)
+    return sourceBytes(path) > quick.bytes || expected > quick.rows ? expected : 0
+  }
   const workers: ReadContext = { isForUser: true, ...(readBy && { ...(await workersOf(readBy)), dropsIds: idRule(settings) }) }
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }, workers), check)
   const dataset = await showLoading(output, basename(path), async (onProgress) => {

@@ -67,7 +67,7 @@ describe('the defaults keep the score', () => {
       // Even without a slow worker, the scores of downpour differ by two points between seeds.
       const seeds = [0, 1, 2, 3]
       for (const rank of [0, 1]) {
-        const scores = await Array.fromAsync(seeds, (seed) => scoreOf({ system, seed, workers: 2, ...slowed(rank, 10_000) }))
+        const scores = await Array.fromAsync(seeds, async (seed) => (await scoreOf({ system, seed, workers: 2, ...slowed(rank, 10_000) }))!)
         expect(total(scores) / seeds.length).toBeGreaterThan(0.835)
       }
     },

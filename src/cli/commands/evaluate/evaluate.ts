@@ -83,7 +83,7 @@ async function evaluate(from: string, file: string | undefined, command: Command
   const foreign = given.find((name) => onlyAtSites.includes(name))
   if (foreign) throw new ConfigError(`${flagOf(foreign)}: it applies only to the rows of a group (add --group, or leave it out)`)
   if (file === undefined) throw new ConfigError('evaluate: there are no rows to score — expected a file after the model, or --group')
-  await (await import('../../files/workers-ahead.ts')).startWorkersAhead([file], command.opts())
+  await (await import('../../files/workers-ahead.ts')).startWorkersAhead([file], command.opts(), { needsModel: true })
   const { evaluateModel } = await import('../../../workflows/evaluate/evaluate-model.ts')
   const { printEvaluation } = await import('./print-evaluation.ts')
   printEvaluation(await evaluateModel(from, file, workflowFlags(command), context), context.output)

@@ -91,7 +91,7 @@ async function predict(from: string, files: readonly string[], flags: PredictFla
   if (flags.input && (files.length > 0 || (flags.keep ?? flags.text) !== undefined))
     throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')
   // These modules are imported late, so that `--help` is fast.
-  await (await import('../../files/workers-ahead.ts')).startWorkersAhead(files, flags)
+  await (await import('../../files/workers-ahead.ts')).startWorkersAhead(files, flags, { needsModel: true })
   const { predictFiles } = await import('../../../workflows/predict/predict-files.ts')
   const print = output.json ? undefined : (lines: string) => output.print(lines)
   const result = await predictFiles(from, files, { ...flags, print, isTerminal: output.stdout.isTTY === true }, context)

@@ -2,7 +2,6 @@ import { openFileBytes } from '../../files/file-bytes.ts'
 import { type FileRef, useFiles } from '../../files/file-refs.ts'
 import type { ItemTask } from '../../splits/task.ts'
 import { type ColumnBlock, firstValues, hasOnlyNumbers, sampledRows } from '../column-table.ts'
-import { ParquetBuffers, ParquetTable } from '../parquet-table.ts'
 
 /** Decodes the first rows of a file. That needs a page and the dictionary of every column, which would be much traffic for the driver. */
 export const parquetSample: ItemTask<{ names: readonly string[]; count: number }, FileRef, Omit<ColumnBlock, 'path'> | undefined> = {
@@ -11,6 +10,8 @@ export const parquetSample: ItemTask<{ names: readonly string[]; count: number }
   start:
     ({ names, count }) =>
     async (ref) => {
+      // Every worker loads this file, but only Parquet needs the decoder.
+      const { ParquetBuffers, ParquetTable } = await import('../parquet-table.ts')
       using _ = useFiles([ref])
       using buffers = new ParquetBuffers()
       await using file = await openFileBytes(ref.path)

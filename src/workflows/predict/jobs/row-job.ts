@@ -42,6 +42,8 @@ export interface JobOptions {
 
 /** By default, the driver predicts blocks alone for this time, and for one more second per `bytesPerSecond` that workers must load. */
 const [aloneMs, bytesPerSecond] = [1500, 2 ** 25]
+/** Threads that the user has chosen take about this long to load a model. A small table is predicted sooner. */
+const threadStartMs = 300
 /** A worker needs about this memory, and that of several copies of its model. */
 const [workerBytes, modelCopies] = [2 ** 28, 5]
 
@@ -149,12 +151,12 @@ export class RowJob implements AsyncDisposable {
     input: Input,
     blocks: AsyncGenerator<BlockItem>,
   ): AsyncGenerator<ItemResult<Made>> {
-    const { spread, signal } = this.#options
+    const { signal } = this.#options
     const items = await this.#withDecodedFiles(blocks)
-    const isChosen = this.#workers !== undefined || Object.values(spread).some((value) => value !== 'auto')
     const handle = await task.start({ ...input, ...this.#modelFor(callingThread) })
-    const deadline = performance.now() + (isChosen ? 0 : aloneMs + (1000 * modelBytes(this.opened)) / bytesPerSecond)
+    let deadline: number | undefined
     for await (const item of items) {
+      deadline ??= performance.now() + this.#aloneMs()
       const workers = performance.now() < deadline ? callingThread : await this.#start()
       if (workers === callingThread) yield (await handle(item)).value!
       else {
@@ -164,6 +166,14 @@ export class RowJob implements AsyncDisposable {
           yield value!
       }
     }
+  }
+
+  #aloneMs(): number {
+    const { spread } = this.#options
+    if (this.#workers) return 0
+    if (Object.values(spread).every((value) => value === 'auto')) return aloneMs + (1000 * modelBytes(this.opened)) / bytesPerSecond
+    const isQuick = fabricOf(spread) === 'threads' && this.opened.kind !== 'network' && this.device !== 'gpu'
+    return isQuick ? threadStartMs : 0
   }
 
   /** With one GPU, the driver is the only worker, so the other cores decode its files. */
