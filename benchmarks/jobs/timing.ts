@@ -12,8 +12,10 @@ export interface TimedSide<Job> {
   readonly name: string
   /** Says what to install, if the side cannot run. */
   missing(): string | undefined
-  /** If it prints JSON, that may have a `score`, an `accuracy` or an `r2`. */
+  /** If it prints JSON, that may have a `score`, an `accuracy`, an `r2` or a `rocAuc`. */
   command(job: Job): readonly string[]
+  /** Scores the files that the command has written. */
+  scoreOf?(job: Job): Score | undefined
   /** A command that runs at the same time. */
   beside?(job: Job): readonly string[]
 }
@@ -56,10 +58,16 @@ export async function runJob<Job>(side: TimedSide<Job>, job: Job, signal: AbortS
   const timer = watch && setInterval(() => watch(running.child.pid!), 100)
   const [{ stdout }] = await Promise.all([running, side.beside && start(side.beside(job))]).finally(() => clearInterval(timer))
   const seconds = (performance.now() - started) / 1000
-  return { seconds, score: stdout.startsWith('{') ? scoreIn(JSON.parse(stdout)) : undefined }
+  return { seconds, score: side.scoreOf?.(job) ?? (stdout.startsWith('{') ? scoreIn(JSON.parse(stdout)) : undefined) }
 }
 
-function scoreIn({ accuracy, r2, score }: { readonly accuracy?: number; readonly r2?: number; readonly score?: Score }): Score | undefined {
+function scoreIn({
+  accuracy,
+  r2,
+  rocAuc,
+  score,
+}: Partial<Record<'accuracy' | 'r2' | 'rocAuc', number>> & { readonly score?: Score }): Score | undefined {
   if (accuracy !== undefined) return { name: 'accuracy', value: accuracy }
+  if (rocAuc !== undefined) return { name: 'ROC AUC', value: rocAuc }
   return r2 === undefined ? score : { name: 'R²', value: r2 }
 }

@@ -1,4 +1,4 @@
-"""One command with Polars and scikit-learn or LightGBM: with_polars.py COMMAND ESTIMATOR FILE OUT. It imports only what it needs."""
+"""One command with Polars and scikit-learn or LightGBM: with_polars.py COMMAND ESTIMATOR FILE OUT [PORT]. It imports only what it needs."""
 import json
 import pickle
 import sys
@@ -7,7 +7,7 @@ from importlib import import_module
 import numpy as np
 import polars as pl
 
-command, estimator, path, out = sys.argv[1:]
+command, estimator, path, out, *port = sys.argv[1:]
 CORES = 2
 
 # The module, the class, its options, and whether it needs scaled numbers and one column for each category.
@@ -63,26 +63,78 @@ def print_score(model, x, y):
     print(json.dumps({'r2' if y.dtype.kind == 'f' else 'accuracy': model.score(x, y)}))
 
 
-readers = {'csv': pl.read_csv, 'gz': pl.read_csv, 'parquet': pl.read_parquet, 'jsonl': pl.read_ndjson, 'arrow': pl.read_ipc}
-rows = readers[path.rsplit('.', 1)[1]](path)
-y = None
-if 'y' in rows.columns and command != 'predict':
-    y = (rows['y'].str.slice(6).cast(pl.Int8) if rows['y'].dtype == pl.String else rows['y']).to_numpy()
+def read():
+    readers = {'csv': pl.read_csv, 'gz': pl.read_csv, 'parquet': pl.read_parquet, 'jsonl': pl.read_ndjson, 'arrow': pl.read_ipc}
+    return readers[path.rsplit('.', 1)[1]](path)
+
+
+def target_of(rows):
+    return (rows['y'].str.slice(6).cast(pl.Int8) if rows['y'].dtype == pl.String else rows['y']).to_numpy()
+
+
+def fit(rows):
+    features, model, background = Features(), getattr(import_module(module), name)(**options), None
+    if 'y' in rows.columns:
+        y, is_train = target_of(rows), np.random.default_rng(1).random(len(rows)) < 0.8
+        x = features.fit_transform(rows.filter(is_train))
+        model.fit(x, y[is_train])
+        background = x[:100]
+        print_score(model, features.transform(rows.filter(~is_train)), y[~is_train])
+    else:
+        model.fit(features.fit_transform(rows))
+    with open(f'{out}/model.pkl', 'wb') as file:
+        pickle.dump((features, model, background), file)
+
+
+def serve(predict):
+    import uvicorn
+    from fastapi import FastAPI, Request
+    from fastapi.responses import JSONResponse
+
+    app = FastAPI()
+
+    @app.post('/predict')
+    async def answer(request: Request):
+        return JSONResponse(predict(pl.DataFrame(await request.json())).tolist())
+
+    uvicorn.run(app, host='127.0.0.1', port=int(port[0]), log_level='error')
+
+
+def use(features, model, background):
+    def predict(rows):
+        return model.predict(features.transform(rows))
+
+    match command:
+        case 'evaluate':
+            rows = read()
+            print_score(model, features.transform(rows), target_of(rows))
+        case 'predict':
+            pl.DataFrame({'prediction': predict(read())}).write_parquet(f'{out}/polars.parquet')
+        case 'explain':
+            shap = import_module('shap')
+            # Trees are explained against the same number of background rows as in tutti.
+            explainer = (shap.LinearExplainer if is_scaled else shap.TreeExplainer)(model, background)
+            x = features.transform(read().head(1000))
+            values = explainer.shap_values(x, **({} if is_scaled else {'check_additivity': False}))
+            pl.DataFrame(values.reshape(len(x), -1)).write_parquet(f'{out}/polars.parquet')
+        case 'serve':
+            serve(predict)
+        case 'many-rows':
+            with open(path) as file:
+                predict(pl.DataFrame(json.load(file))).tolist()
+        case 'one-row':
+            with open(path) as file:
+                records = json.load(file)
+            for call in range(500):
+                predict(pl.DataFrame([records[call % len(records)]])).tolist()
+
 
 if command == 'fit':
-    features, model = Features(), getattr(import_module(module), name)(**options)
-    if y is None:
-        model.fit(features.fit_transform(rows))
-    else:
-        is_train = np.random.default_rng(1).random(len(y)) < 0.8
-        model.fit(features.fit_transform(rows.filter(is_train)), y[is_train])
-        print_score(model, features.transform(rows.filter(~is_train)), y[~is_train])
-    with open(f'{out}/model.pkl', 'wb') as file:
-        pickle.dump((features, model), file)
+    fit(read())
+elif command == 'records':
+    # This prepares the input of the library and the server for both sides.
+    table = read().drop('y', strict=False)
+    table.head(500_000 // table.width).write_json(f'{out}/records.json')
 else:
     with open(f'{out}/model.pkl', 'rb') as file:
-        features, model = pickle.load(file)
-    if command == 'evaluate':
-        print_score(model, features.transform(rows), y)
-    else:
-        pl.DataFrame({'prediction': model.predict(features.transform(rows))}).write_parquet(f'{out}/polars.parquet')
+        use(*pickle.load(file))

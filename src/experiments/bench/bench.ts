@@ -6,7 +6,7 @@
  *   round 1   peer  ours        the order alternates, so neither side always gets warm caches
  *   round 2   ours  peer        ratio = median over rounds of (peer / ours)
  */
-import { quantile } from '../../base/statistics.ts'
+import { mean, quantile } from '../../base/statistics.ts'
 
 export { cacheFolder } from '../../base/files/search-path.ts'
 export { mean, median, quantile } from '../../base/statistics.ts'
@@ -111,4 +111,12 @@ export async function timePerIteration(iterations: number, once: () => unknown):
   const started = performance.now()
   for (let i = 0; i < iterations; i++) await once()
   return (performance.now() - started) / 1000 / iterations
+}
+
+/** The geometric means of the figures of rows that all have a baseline. */
+export function geometricMeanOf(rows: readonly BenchRow[]): BenchRow {
+  const middle = (pick: (row: BenchRow) => number): number => Math.exp(mean(rows.map((row) => Math.log(pick(row)))))
+  const figures = { ours: middle(({ ours }) => ours), peer: middle(({ peer }) => peer!), ratio: middle(({ ratio }) => ratio!) }
+  const { unit, peerName } = rows[0]
+  return { case: 'geometric mean', unit, peerName, ...figures, spread: middle(({ spread }) => 1 + spread) - 1 }
 }
