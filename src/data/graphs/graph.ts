@@ -32,6 +32,11 @@ export class Graph {
     return this.#neighbours.subarray(this.#starts[node], this.#starts[node + 1])
   }
 
+  /** One of {@link neighbours}, without a new view of them all. */
+  neighbour(node: number, at: number): number {
+    return this.#neighbours[this.#starts[node] + at]
+  }
+
   has(a: number, b: number): boolean {
     return this.#placeOf(a, b) >= 0
   }
@@ -75,6 +80,14 @@ export function hasTwoSides({ numNodes, edges }: Graph): boolean {
   })
 }
 
+/** The nodes at every `step`-th place, in the order of their first appearance. */
+function distinctNodes({ numNodes }: Graph, nodes: Int32Array, start: number, step: number): number[] {
+  const counts = new Int32Array(numNodes)
+  const distinct: number[] = []
+  for (let at = start; at < nodes.length; at += step) if (counts[nodes[at]]++ === 0) distinct.push(nodes[at])
+  return distinct
+}
+
 const triesPerPair = 100
 
 /**
@@ -83,10 +96,12 @@ const triesPerPair = 100
  */
 export function drawNonEdges(graph: Graph, count: number, random: Rng, among = graph.edges): Int32Array {
   const isSided = hasTwoSides(graph)
-  const [firsts, seconds] = [0, 1].map((side) => [...new Set(isSided ? among.filter((_, at) => at % 2 === side) : among)])
+  const firsts = distinctNodes(graph, among, 0, isSided ? 2 : 1)
+  const seconds = isSided ? distinctNodes(graph, among, 1, 2) : firsts
   const pairs: number[] = []
   for (let tries = 0; tries < triesPerPair * count && pairs.length < 2 * count; tries++) {
-    const [a, b] = [firsts[random.integer(firsts.length)], seconds[random.integer(seconds.length)]]
+    const a = firsts[random.integer(firsts.length)]
+    const b = seconds[random.integer(seconds.length)]
     if (a !== b && !graph.has(a, b)) pairs.push(a, b)
   }
   return Int32Array.from(pairs)

@@ -32,60 +32,87 @@ const mostMarked = 2 ** 12
 function neighbourTest(graph: Graph, node: number): (other: number) => boolean {
   if (graph.degree(node) > mostMarked) return (other) => graph.has(other, node)
   const marks = marksOf(graph)
-  for (const neighbour of graph.neighbours(node)) marks[neighbour] = node
+  for (let at = 0; at < graph.degree(node); at++) marks[graph.neighbour(node, at)] = node
   return (other) => marks[other] === node
 }
 
 /** The features of pairs `[pairs, 2]`, in row-major order. They do not depend on the order of the two nodes. */
 export function pairFeatures(graph: Graph, pairs: Int32Array): Float32Array {
   const values = new Float32Array((pairs.length / 2) * featureNames.length)
-  for (let pair = 0; 2 * pair < pairs.length; pair++) {
-    const [low, high] = [pairs[2 * pair], pairs[2 * pair + 1]].sort((a, b) => graph.degree(a) - graph.degree(b) || a - b)
-    const isBesideHigh = neighbourTest(graph, high)
-    const common = graph.neighbours(low).filter(isBesideHigh)
-    // No training row has a node without edges, and a linear model would extrapolate. So it counts as having one average neighbour.
-    const degrees = [graph.degree(low) || 1, graph.degree(high) || 1]
-    const features = [
-      common.length,
-      common.length / (degrees[0] + degrees[1] - common.length),
-      common.reduce((sum, node) => sum + 1 / graph.degree(node), 0),
-      ...pathsOfThree(graph, low, isBesideHigh),
-      ...degrees,
-      degreeAround(graph, low),
-      degreeAround(graph, high),
-    ]
+  let next = 0
+  const add = (feature: number): void => {
     // Degrees have a long tail, which would dominate a linear model.
-    values.set(features.map(Math.log1p), pair * featureNames.length)
+    values[next++] = Math.log1p(feature)
+  }
+  for (let at = 0; at < pairs.length; at += 2) {
+    const isAscending = (graph.degree(pairs[at]) - graph.degree(pairs[at + 1]) || pairs[at] - pairs[at + 1]) <= 0
+    const low = pairs[isAscending ? at : at + 1]
+    const high = pairs[isAscending ? at + 1 : at]
+    const isBesideHigh = neighbourTest(graph, high)
+    const common = commonNeighbours(graph, low, isBesideHigh)
+    const paths = pathsOfThree(graph, low, isBesideHigh)
+    // No training row has a node without edges, and a linear model would extrapolate. So it counts as having one average neighbour.
+    const lowDegree = graph.degree(low) || 1
+    const highDegree = graph.degree(high) || 1
+    add(common.count)
+    add(common.count / (lowDegree + highDegree - common.count))
+    add(common.weighted)
+    add(paths.count)
+    add(paths.weighted)
+    add(lowDegree)
+    add(highDegree)
+    add(degreeAround(graph, low))
+    add(degreeAround(graph, high))
   }
   return values
 }
 
 /** The number of paths, and a sum in which those through hubs count less. */
-function pathsOfThree(graph: Graph, from: number, isBesideEnd: (node: number) => boolean): [count: number, weighted: number] {
-  let [count, weighted] = [0, 0]
-  const firsts = graph.neighbours(from)
-  const outer = Math.ceil(firsts.length / widest.first)
-  for (let i = 0; i < firsts.length; i += outer) {
-    const seconds = graph.neighbours(firsts[i])
-    const inner = Math.ceil(seconds.length / widest.second)
-    for (let j = 0; j < seconds.length; j += inner) {
-      if (!isBesideEnd(seconds[j])) continue
+interface Paths {
+  readonly count: number
+  readonly weighted: number
+}
+
+function commonNeighbours(graph: Graph, from: number, isBesideEnd: (node: number) => boolean): Paths {
+  let count = 0
+  let weighted = 0
+  for (let i = 0; i < graph.degree(from); i++) {
+    const node = graph.neighbour(from, i)
+    if (!isBesideEnd(node)) continue
+    count++
+    weighted += 1 / graph.degree(node)
+  }
+  return { count, weighted }
+}
+
+function pathsOfThree(graph: Graph, from: number, isBesideEnd: (node: number) => boolean): Paths {
+  let count = 0
+  let weighted = 0
+  const outer = Math.ceil(graph.degree(from) / widest.first)
+  for (let i = 0; i < graph.degree(from); i += outer) {
+    const first = graph.neighbour(from, i)
+    const degree = graph.degree(first)
+    const inner = Math.ceil(degree / widest.second)
+    for (let j = 0; j < degree; j += inner) {
+      const second = graph.neighbour(first, j)
+      if (!isBesideEnd(second)) continue
       count += outer * inner
-      weighted += (outer * inner) / Math.sqrt(seconds.length * graph.degree(seconds[j]))
+      weighted += (outer * inner) / Math.sqrt(degree * graph.degree(second))
     }
   }
-  return [count, weighted]
+  return { count, weighted }
 }
 
 const meanDegree = remembered(({ edges }: Graph) => edges.length / new Set(edges).size)
 
 /** The mean degree of the neighbours. */
 function degreeAround(graph: Graph, node: number): number {
-  const neighbours = graph.neighbours(node)
-  if (neighbours.length === 0) return meanDegree(graph)
-  const step = Math.ceil(neighbours.length / widest.second)
-  let [sum, count] = [0, 0]
-  for (; count * step < neighbours.length; count++) sum += graph.degree(neighbours[count * step])
+  const degree = graph.degree(node)
+  if (degree === 0) return meanDegree(graph)
+  const step = Math.ceil(degree / widest.second)
+  let sum = 0
+  let count = 0
+  for (; count * step < degree; count++) sum += graph.degree(graph.neighbour(node, count * step))
   return sum / count
 }
 

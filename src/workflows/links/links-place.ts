@@ -1,6 +1,7 @@
 /** The stages of a fit that differ for new links. A classifier learns to tell hidden edges from random pairs. */
 import { ConfigError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
 import { Graph } from '../../data/graphs/graph.ts'
 import { holdOut } from '../../estimators/model-selection/hold-out.ts'
 import { parseSplit } from '../../estimators/model-selection/split-rule.ts'
@@ -28,7 +29,9 @@ export function linksPlace(table: Dataset, options: WorkflowOptions): RowPlace {
     divide() {
       const parts = { ...holdOut(train, { split: 'random', test: 0, seed }), rule }
       if (!heldOut) return parts
-      return { ...parts, all: trainingRows(name, whole, seed), test: pairTable(name, pairFeatures(rest, heldOut.pairs), heldOut.labels) }
+      // Without a second fit, the features of the whole graph are not needed. The copy shows that some edges were held out.
+      const all = options.refit === false ? changeDataset(parts.train, {}) : trainingRows(name, whole, seed)
+      return { ...parts, all, test: pairTable(name, pairFeatures(rest, heldOut.pairs), heldOut.labels) }
     },
     async judge({ parts }, { scored }) {
       const order = heldOut && scoreLinks(rest, nodes, heldOut, await linkScores(scored, parts.test!))
