@@ -81,7 +81,8 @@ export async function* csvRecords(
   const ending = { dropsEmptyEnd: keepsEmpty, isSheet: content !== undefined, hasOnlyRows: split?.layout?.types !== undefined }
   const open = async (file: string, how: ReadContext = silent): Promise<TextFile> => {
     const stream = content ? memoryStream(file, content) : await openPiece(file, how, split?.layout, options.encoding)
-    return await new TextFile(stream, options, ending).takeHead()
+    // Nothing is detected in the head of a piece.
+    return await new TextFile(stream, options, ending).takeHead(pieceOf(how.split) ? 1 : undefined)
   }
   const layout = split?.layout ?? settled?.layout ?? (await heads.layoutOf(path, files, open))
   const { width, names, point, types, sample } = layout

@@ -149,7 +149,7 @@ async function hasNamedRecords(file: string, { like }: ColumnInputs, target: str
 }
 
 /** Preprocessing reads wider tables faster as they are stored. */
-const mostColumns = 500
+const mostColumns = 200
 
 function inColumns(rows: Dataset, { like, width }: ColumnInputs, rowsBefore: number, file: string): Block {
   if (!like.isNamed || !rows.featureNames || isSparse(rows.features) || width > mostColumns) return rows
