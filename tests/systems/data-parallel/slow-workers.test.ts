@@ -95,6 +95,32 @@ describe('the defaults keep the score', () => {
   })
 })
 
+describe('other asynchronous systems, with a worker that is 1,000 times slower', () => {
+  const summaryOf = async (workload: string, system: string, rank?: number) => {
+    const faults = rank === undefined ? {} : slowed(rank, 1000)
+    return (await runWorkload(workload, { system, fabric: 'virtual', workers: 4, timeoutMs: 1e9, ...faults })).summary
+  }
+
+  it.each([
+    ['km-lsp2p', 'kmeans/blobs-small'],
+    ['km-usp2p', 'kmeans/blobs-small'],
+  ])('%s keeps its error within 10 %%', release, async (system, workload) => {
+    const usual = (await summaryOf(workload, system)).finalMetric!
+    for (const rank of [0, 3]) expect((await summaryOf(workload, system, rank)).finalMetric).toBeLessThan(1.1 * usual)
+  })
+
+  it.each(['rl-a3c', 'rl-impala', 'rl-seed', 'rl-gorila', 'rl-apex', 'rl-acme'])('%s still balances the pole', release, async (system) => {
+    for (const rank of [0, 3]) expect((await summaryOf('rl/cart-pole', system, rank)).finalMetric).toBeGreaterThan(400)
+  })
+
+  it('rl-a3c ends after the steps of the run, although rank 0 counts them', slow, async () => {
+    const spec = { system: 'rl-a3c', fabric: 'virtual', workers: 3, timeoutMs: 1e9, until: { steps: 5000 }, ...slowed(0, 100) } as const
+    const { summary } = await runWorkload('rl/cart-pole', spec)
+    // Each worker finishes its unroll of 256 steps.
+    expect(summary.steps).toBeLessThanOrEqual(5000 + 3 * 256)
+  })
+})
+
 it('downpour learns with its default rate', slow, async () => {
   const { summary } = await run({ system: 'downpour', fabric: 'virtual', workers: 3, until: { steps: 120 } })
   expect(summary.finalMetric).toBeGreaterThan(0.75)
