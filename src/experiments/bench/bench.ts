@@ -117,6 +117,6 @@ export async function timePerIteration(iterations: number, once: () => unknown):
 export function geometricMeanOf(rows: readonly BenchRow[]): BenchRow {
   const middle = (pick: (row: BenchRow) => number): number => Math.exp(mean(rows.map((row) => Math.log(pick(row)))))
   const figures = { ours: middle(({ ours }) => ours), peer: middle(({ peer }) => peer!), ratio: middle(({ ratio }) => ratio!) }
-  const { unit, peerName } = rows[0]
+  const { unit, peerName } = rows[0]!
   return { case: 'geometric mean', unit, peerName, ...figures, spread: middle(({ spread }) => 1 + spread) - 1 }
 }
