@@ -146,18 +146,19 @@ function decisiveValues(values: readonly unknown[]): readonly unknown[] {
 }
 
 export const hasOnlyNumbers = ({ areNumbers, columns, texts }: Omit<ColumnBlock, 'path'>): boolean =>
-  areNumbers ?? (!texts && columns.every((column) => !column?.length))
+  areNumbers ?? (!texts && columns.every((column) => column === undefined))
 
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
   const { names, sample, late, days, types } = facts()
   const { columns, line } = blocks[0]
-  // Numeric columns need only a small sample, unless the first column may be an index.
+  // Numeric columns need only a small sample, unless it has gaps, or the first column may be an index.
   const areNumbers = hasOnlyNumbers(blocks[0]) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
-  const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
+  const hasGaps = (c: number): boolean => firstValues(blocks[0], c, fewRows).some(Number.isNaN)
   // A marker such as -999 could be among the few values that are kept.
   const hasNumberMarks = numbersAmong(options.missingValues ?? []).length > 0
   const fields = columns.map((_, c) => {
+    const length = Math.min(allRows, areNumbers && (options.lenient || !hasGaps(c)) ? fewRows : sampledRows)
     const [given, order] = [sample?.[c] ?? late?.get(c)?.values, days?.[c]]
     const parts = given ? [Array.from({ length }, (_, r) => given[r])] : blocks.map((block) => firstValues(block, c, length))
     const values = parts.length === 1 ? parts[0] : parts.flat().slice(0, length)

@@ -21,7 +21,7 @@ const comparedBytes = 2 ** 16
 const comparedRows = 200
 const sampledRecords = 1000
 /** Limits the sample, so that very wide tables are not read twice. */
-const sampledFields = { usual: 200_000, withKnownTypes: 10_000 } as const
+const sampledFields = { usual: 200_000, withKnownTypes: 50_000 } as const
 
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undefined {
@@ -116,12 +116,14 @@ function settlePoint(
   { decimal, usualDecimal, numberColumns, select }: CsvOptions & SelectingOptions,
 ): { readonly point: '.' | ','; readonly notes: readonly Assumption[] } {
   if (decimal) return { point: decimal, notes: [] }
+  const trained = usualDecimal ?? '.'
+  // Whole numbers do not show a notation, so that of the model applies.
+  if (numberColumns?.every((column) => rows.every(({ fields }) => !/[.,]/.test(fields[column] ?? '')))) return { point: trained, notes: [] }
   const { point, example } = pointIn(
     rows,
     (usualDecimal ?? (delimiter === ';' || (!numberColumns && seemGrouped(rows, delimiter)) ? ',' : '.')) === ',',
     numberColumns,
   )
-  const trained = usualDecimal ?? '.'
   const contradicts = numberColumns && point !== trained && !(usualDecimal && example)
   const unclear = contradicts
     ? rows.flatMap(({ fields }) => numberColumns.map((column) => fields[column] ?? '')).find(hasTwoReadings)

@@ -4,8 +4,8 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { TuttiError, messageOf } from '../../base/errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
-import { faultAt } from '../files/file-fault.ts'
-import { totalBytes } from '../files/part-files.ts'
+import { faultAt, noRows } from '../files/file-fault.ts'
+import { currentParts, totalBytes } from '../files/part-files.ts'
 import type { ReadContext } from '../read-context.ts'
 import { thisWorker } from '../splits/this-worker.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
@@ -40,13 +40,19 @@ export async function parquetSize(path: string): Promise<{ readonly rows: number
   }
 }
 
-/** The names in the footer of a file, without the index of a pandas frame. Even one row would need a page of every column. */
+/**
+ * The names in the footer of the first file with rows, without the index of a pandas frame. Even one row would need a page of every column.
+ * @throws {DataError} if no file has rows
+ */
 export async function parquetNames(path: string): Promise<string[]> {
   const { ParquetTable } = await import('./parquet-table.ts')
-  await using file = await openFileBytes(path)
-  const table = await ParquetTable.open(file).catch((error: unknown) => Promise.reject(unreadable(path, error)))
-  const index = indexNames(table.note('pandas'), {})
-  return table.names.filter((name) => !index.includes(name))
+  for (const part of (await currentParts(path)) ?? [path]) {
+    await using file = await openFileBytes(part)
+    const table = await ParquetTable.open(file).catch((error: unknown) => Promise.reject(unreadable(part, error)))
+    const index = indexNames(table.note('pandas'), {})
+    if (table.rows > 0) return table.names.filter((name) => !index.includes(name))
+  }
+  throw noRows({ area: 'parquet', path, line: 1 }, 'an empty table', 'check the path')
 }
 
 export function unreadable(path: string, error: unknown): Error {

@@ -5,7 +5,6 @@ import type { CsvOptions } from '../../data/readers/csv-options.ts'
 import { findReader } from '../../data/readers/find-reader.ts'
 import { onlyInFolders } from '../../data/readers/folder-columns.ts'
 import { parquetNames } from '../../data/readers/parquet.ts'
-import { partFiles } from '../../data/files/part-files.ts'
 import { readNeeded } from '../../data/readers/read-file.ts'
 import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../data/read-context.ts'
@@ -132,7 +131,7 @@ async function allColumns(path: string, { sheet, headerRow, header, encoding }: 
 
 /** The columns of a table that is not separated text. Without a list of them in the file, those of lists and objects come last. */
 export async function columnNames(path: string, given: RowOptions, ignore: readonly string[] = []): Promise<readonly string[]> {
-  if ((await findReader(path)).id === 'parquet') return await parquetNames(partFiles(path)?.[0] ?? path)
+  if ((await findReader(path)).id === 'parquet') return await parquetNames(path)
   try {
     const options = { ...(await allColumns(path, given)), rows: 1, ignore }
     const { featureNames = [] } = await readNeeded(path, options, { needs: (names) => names.map(() => 'text') })
