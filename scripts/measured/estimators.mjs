@@ -79,6 +79,8 @@ export const jobs = () => comparisonsByRun(jobsOfParts('flights', 'media'), with
 
 export const drawn = () => comparisonsByRun(results.drawn, withScores)
 
+export const drawnNetworks = () => comparisonsByRun(results.drawnNetworks)
+
 export function otherJobs() {
   const ofDriver = jobsOfParts('driver')
   const growth = ofDriver.map((row) => [row.case, ...[row.ours, row.peer].map((value) => `${number(value)} ${row.unit}`)])

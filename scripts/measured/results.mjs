@@ -34,6 +34,7 @@ export const results = {
   data: read('data', 'skylake'),
   encryption: read('allreduce', 'encryption-epyc-avx512'),
   drawn: allOf('drawn'),
+  drawnNetworks: allOf('drawn-networks'),
   faults: read('faults', 'skylake'),
   forecast: read('forecast', 'skylake'),
   forecastM3: read('forecast', 'm3-skylake'),
