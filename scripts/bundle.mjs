@@ -48,6 +48,7 @@ const inner = [
   'nn/graph/ops/table.js',
   'base/kernels/load.js',
   'base/kernels/update-threads.js',
+  'fabric/launchers/blocking-question.js',
   'systems/recommendation/parts/factors.js',
   'systems/svm/parts/kernel-machine.js',
   'systems/trees/parts/boosted-trees.js',
@@ -79,9 +80,9 @@ const programs = {
   cli: ['cli/program.js'],
   api: ['index.js'],
   ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],
-  supervisor: ['run/tasks/supervisor-thread.js'],
+
   lifeline: ['fabric/mpi/lifeline-thread.js', 'fabric/hosts/host-probe.js'],
-  crew: ['run/tasks/mpi-crew.js', 'fabric/mpi/launch-mpi.js', 'run/launch/start-workers.js'],
+  crew: ['run/tasks/supervisor-thread.js', 'fabric/mpi/launch-mpi.js', 'run/launch/start-workers.js'],
 }
 
 /** Files that define a system or a task with `module: import.meta.url`. Workers load them by that URL. */

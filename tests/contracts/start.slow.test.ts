@@ -142,11 +142,12 @@ it.runIf(canSeeFreeCore)('fit, predict and evaluate use the task workers that th
       import { syncBuiltinESMExports } from 'node:module'
       import threads from 'node:worker_threads'
       process.env.TUTTI_SCRATCH_ABOVE = '16384'
+      Error.stackTraceLimit = 50
       const areAhead = []
       threads.Worker = class extends threads.Worker {
         constructor(url, options) {
           super(url, options)
-          if (url.href.includes('supervisor')) areAhead.push(new Error().stack.includes('startWorkersAhead'))
+          areAhead.push(new Error().stack.includes('startWorkersAhead'))
         }
       }
       syncBuiltinESMExports()
@@ -156,7 +157,7 @@ it.runIf(canSeeFreeCore)('fit, predict and evaluate use the task workers that th
       const { runCli } = await import(${addressOf('cli/program.js')})
       const sink = { write() {} }
       console.log(await runCli(${JSON.stringify([...args, '--workers', '2'])}, { stdout: sink, stderr: sink }), ...areAhead)`)
-    expect(output, args[0]).toBe('0 true')
+    expect(output, args[0]).toBe('0 true true')
   }
 })
 

@@ -1,5 +1,7 @@
-// Tasks for task-workers.slow.test.ts.
+// Tasks for the tests of this folder.
 import { readFileSync, rmSync } from 'node:fs'
+import { threadId } from 'node:worker_threads'
+import { askBlocking } from '../../dist/fabric/launchers/blocking-question.js'
 
 const task = (name, start) => ({ module: import.meta.url, name, start })
 
@@ -26,3 +28,19 @@ export const firstRow = task('firstRow', () => (split) => [...split.rows.feature
 
 /** Computes for some milliseconds. */
 export const pause = task('pause', () => (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms))
+
+const here = () => ({ pid: process.pid, threadId })
+export const whereabouts = task('whereabouts', () => here)
+
+/** Fills the heap of its thread. */
+export const hoard = task('hoard', () => () => {
+  for (const all = []; ;) all.push({ value: Math.random() })
+})
+
+/** Each rank returns its thread. With `asks`, it first blocks until the driver has answered. */
+export const rankModule = {
+  *run({ job }) {
+    yield Promise.resolve()
+    return { ...here(), answer: job.asks && askBlocking('rows')() }
+  },
+}

@@ -82,7 +82,7 @@ export function isOnThisHost(ref: DiskRef): boolean {
 }
 
 /** Tells a worker thread how to reach {@link answerFileQuestion} on its driver. `ask` may return a promise. */
-export function askDriverWith(ask: (question: unknown) => unknown): void {
+export function askDriverWith(ask: ((question: unknown) => unknown) | undefined): void {
   driverLine = ask
 }
 

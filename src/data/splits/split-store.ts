@@ -104,6 +104,10 @@ export class SplitStore {
     this.#shelves.delete(batch)
   }
 
+  freeAll(): void {
+    for (const batch of this.#shelves.keys()) this.free(batch)
+  }
+
   #shelf({ id }: Batch): Shelf {
     if (!this.#shelves.has(id)) this.#shelves.set(id, new Shelf())
     return this.#shelves.get(id)!

@@ -1,11 +1,12 @@
 /**
  * The entry point of all fabric threads: rank threads, service threads and the single thread of `virtual`.
- * Between runs, the thread waits for messages from its control thread. During a run, it blocks whenever its rank waits.
+ * Between runs, the thread waits for messages from its control thread, and may take tasks. During a run, it blocks whenever its rank waits.
  */
 import { parentPort } from 'node:worker_threads'
 import { errorToJSON } from '../../base/errors.ts'
 import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import { inRunScope } from '../../base/memory/run-scope.ts'
+import { sumOf } from '../../base/sums.ts'
 import { warningScope } from '../../base/warn.ts'
 import type { FromThread, ToThread } from './messages.ts'
 import { deliverAnswer } from './open-questions.ts'
@@ -16,8 +17,13 @@ const port = parentPort
 if (port === null) throw new Error('this file is the entry of a worker thread')
 /** Whether this thread has started MPI. */
 let isLeader = false
-const post = (message: FromThread): void =>
-  port.postMessage(message, message.type === 'done' ? message.result.arrays.map(({ buffer }) => buffer as ArrayBuffer) : [])
+/** Smaller results are copied. After a thread has transferred an array, V8 checks every access to a typed array in its later work. */
+const transferredBytes = 2 ** 24
+
+function post(message: FromThread): void {
+  const buffers = message.type === 'done' ? message.result.arrays.map(({ buffer }) => buffer as ArrayBuffer) : []
+  port?.postMessage(message, sumOf(buffers.map(({ byteLength }) => byteLength)) > transferredBytes ? buffers : [])
+}
 
 port.on('message', (message: ToThread) => {
   handle(message).catch((error: unknown) => {
@@ -39,6 +45,10 @@ async function handle(message: ToThread): Promise<void> {
       post({ type: 'parked' })
       return
     }
+    case 'tasks':
+      // If the module cannot be loaded, the thread ends with that error, which its owner sees.
+      void import(message.moduleUrl).then(({ takeTasks }) => takeTasks(message.data))
+      return
     case 'join':
     case 'comms': {
       isLeader = true

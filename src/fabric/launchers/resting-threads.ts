@@ -10,6 +10,7 @@ import { sharesWorlds } from '../mpi/resting-worlds.ts'
 const restMs = (): number => (sharesWorlds() ? 120_000 : 5000)
 /** So many threads are kept even with fewer cores, because many systems need a server and several workers. */
 const fewThreads = (): number => (sharesWorlds() ? 11 : 4)
+const mostResting = (): number => Math.max(fewThreads(), availableCores())
 /** The number of threads that outlast the tests that would end them. These are the oldest, because they have compiled the most code. */
 const numSpared = (): number => (sharesWorlds() ? 3 : 0)
 /** After a run with more memory than this, the thread is told to run the garbage collector. */
@@ -19,6 +20,8 @@ const muchBytes = 2 ** 26
 const resting = new Map<Worker, NodeJS.Timeout>()
 /** The idle threads of each run that is being planned. They do not expire, because a large table takes long to prepare. */
 const reserved = new Set<readonly Worker[]>()
+/** The threads that have the rows of tasks, or have started MPI. They do not expire, and only runs that leave their threads get them. */
+const kept = new Set<Worker>()
 /** The environment variables that each thread started with. A thread keeps its own copy. */
 const settings = new WeakMap<Worker, string>()
 
@@ -29,11 +32,33 @@ const settings = new WeakMap<Worker, string>()
  */
 export function startThread(isKept = true): Worker {
   const usable = usableThreads()
-  const worker = isKept ? usable[0] : usable.slice(numSpared()).at(-1)
+  const worker = isKept ? usable[0] : usable.slice(numSpared()).findLast((each) => !kept.has(each))
   if (worker === undefined) return newThread()
-  wake(worker)
+  takeThread(worker)
+  worker.ref()
   for (const other of usable) resting.get(other)?.refresh()
   return worker
+}
+
+/** Returns an idle thread that stays until {@link releaseThread}. Runs borrow it while it rests. */
+export function keepThread(): Worker {
+  const worker = usableThreads().find((each) => !kept.has(each)) ?? newThread()
+  kept.add(worker)
+  if (!resting.has(worker)) restThread(worker, [])
+  return worker
+}
+
+export function releaseThread(worker: Worker): void {
+  kept.delete(worker)
+  if (resting.has(worker) && resting.size > mostResting()) dismiss(worker)
+}
+
+/** Takes a certain thread until {@link restThread}. @returns false if it is not idle */
+export function takeThread(worker: Worker): boolean {
+  if (!resting.has(worker)) return false
+  forget.call(worker)
+  worker.off('error', forget).off('exit', forget)
+  return true
 }
 
 /**
@@ -73,7 +98,7 @@ export function startThreadsAhead(count: number): AsyncDisposable {
 function usableThreads(): Worker[] {
   const wanted = JSON.stringify(givenEnvironment())
   const byAge = [...resting.keys()].sort((a, b) => a.threadId - b.threadId)
-  for (const worker of byAge.slice(numSpared())) if (settings.get(worker) !== wanted) dismiss(worker)
+  for (const worker of byAge.slice(numSpared())) if (settings.get(worker) !== wanted && !kept.has(worker)) dismiss(worker)
   return byAge.filter((worker) => settings.get(worker) === wanted)
 }
 
@@ -92,7 +117,7 @@ function newThread(): Worker {
  * @returns false if enough threads are kept already
  */
 export function restThread(worker: Worker, seen: readonly (Segment | undefined)[]): boolean {
-  if (resting.size >= Math.max(fewThreads(), availableCores())) return false
+  if (resting.size >= mostResting() && !kept.has(worker)) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)
   resting.set(worker, setTimeout(expire, restMs(), worker).unref())
@@ -103,20 +128,13 @@ export function restThread(worker: Worker, seen: readonly (Segment | undefined)[
 }
 
 function expire(worker: Worker): void {
-  if ([...reserved].some((threads) => threads.includes(worker))) resting.get(worker)?.refresh()
+  if (kept.has(worker) || [...reserved].some((threads) => threads.includes(worker))) resting.get(worker)?.refresh()
   else dismiss(worker)
 }
 
 function dismiss(worker: Worker): void {
   forget.call(worker)
   worker.postMessage({ type: 'exit' } satisfies ToThread)
-}
-
-function wake(worker: Worker): void {
-  clearTimeout(resting.get(worker))
-  resting.delete(worker)
-  worker.off('error', forget).off('exit', forget)
-  worker.ref()
 }
 
 function forget(this: Worker): void {

@@ -29,8 +29,8 @@ const aliveEveryMs = 5000
 export class DriverServer {
   /** Proves to the driver that a connection belongs to this run. */
   readonly token = randomBytes(32).toString('hex')
-  /** Encrypts what MPI carries. It travels only over the connections to this server. */
-  readonly key = newKey()
+  /** Encrypts what MPI carries. Each run has its own, which travels only over the connections to this server. */
+  key = newKey()
   /** Processes that have connected so far. */
   connected = 0
   #run: Run<unknown>
@@ -70,6 +70,7 @@ export class DriverServer {
   /** Accepts the same processes for another run. */
   serve(run: Run<unknown>): void {
     this.#run = run
+    this.key = newKey()
     this.#lifelines?.serve(run)
     this.#late.refresh()
   }

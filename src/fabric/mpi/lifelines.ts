@@ -7,6 +7,7 @@
  * The first processes of all hosts also send each other heartbeats by UDP, which reveals a cut link between two of them.
  */
 import type { Socket } from 'node:net'
+import type { Worker } from 'node:worker_threads'
 import { frame } from '../launchers/frames.ts'
 import type { Run } from '../launchers/run.ts'
 import { beatMs, watchSilence } from '../launchers/silence.ts'
@@ -20,7 +21,12 @@ export interface LifelineSpec extends JobPlace {
   readonly ports: string | undefined
   /** After a successful run, the process waits for another job (resting-worlds.ts). */
   readonly stays: boolean
+  /** See `LaunchOptions.taskModule`. The URL may be relative to the package. */
+  readonly tasks?: { readonly moduleUrl: string; readonly job: unknown } | undefined
 }
+
+/** Takes tasks on the first thread of a process and on others. It resolves when the driver has ended the tasks, or is lost. */
+export type TakeTasks<Job> = (leader: Worker, place: JobPlace, job: Job) => Promise<{ readonly isDriverLost: boolean }>
 
 /** Where a process receives heartbeats. Only the first process of a host has a port. */
 export interface Peer {
@@ -50,6 +56,8 @@ export interface Lifeline extends LifelineHello {
   isSilent?: true
 }
 
+const wakeUp = new Uint8Array(0)
+
 /** The driver's ends of the lifelines of a run. */
 export class Lifelines {
   readonly all: Lifeline[] = []
@@ -70,10 +78,10 @@ export class Lifelines {
     this.#run = run
   }
 
-  /** Sends the job to the first process, as soon as that has connected. Other idle processes get an empty job, which wakes them. */
+  /** Sends the job to the first process, as soon as that has connected. The other processes get an empty job, which wakes them. */
   sendJob(job: Uint8Array): void {
     if (this.all.length === 0) this.#job = job
-    for (const { socket, index } of this.all) socket.write(frame(index === 0 ? job : new Uint8Array(0)))
+    for (const { socket, index } of this.all) socket.write(frame(index === 0 ? job : wakeUp))
   }
 
   /** @returns the listener for the heartbeats */
@@ -93,10 +101,8 @@ export class Lifelines {
       socket.write(frame(other.own))
     }
     this.all.push(line)
-    if (hello.index === 0) {
-      socket.write(frame(this.#job))
-      this.#job = undefined
-    }
+    socket.write(frame((hello.index === 0 && this.#job) || wakeUp))
+    if (hello.index === 0) this.#job = undefined
     return (beat) => {
       silence.heard()
       line.quiet = beat as QuietPeer[]

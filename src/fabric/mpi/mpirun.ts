@@ -24,12 +24,14 @@ export interface MpirunOptions extends MpirunFlags {
   readonly onBrokenLink?: () => void
 }
 
+/** A host with a kit has the package in another folder. */
+export const inPackage = (url: string): string => url.replace(packageUrl(), './')
+
 function spawnMpirun(options: MpirunOptions): ChildProcess {
   const entry = fileURLToPath(new URL('./process-entry.js', import.meta.url))
   const { extraArgs, moduleUrl, lifeline, variables } = options
-  // A host with a kit has the package in another folder.
-  const module = moduleUrl.replace(packageUrl(), './')
-  // Task workers stay during a training, and Slurm would let the second mpirun wait for their resources.
+  const module = inPackage(moduleUrl)
+  // Task workers stay during a run that cannot use them, and Slurm would let the second mpirun wait for their resources.
   const overlap = process.env['SLURM_JOB_ID'] === undefined ? {} : { SLURM_OVERLAP: '1' }
   const env = {
     ...overlap,

@@ -2,21 +2,26 @@
  * The entry point of every process that mpirun starts: `node process-entry.js --module <URL>`. The first process gets the job over its
  * lifeline and broadcasts it. The rank module is taken from the command line only, and its URL may be relative to the package.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { packageUrl } from '../../base/files/package-url.ts'
 import { koffi } from '../../base/memory/koffi.ts'
+import { collectGarbage } from '../../base/memory/collect-garbage.ts'
+import { giveBackMemory } from '../../base/memory/machine.ts'
+import type { ToThread } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
-import { startThread } from '../launchers/resting-threads.ts'
+import { keepThread, restThread, takeThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
 import { openJob } from './job-frame.ts'
 import { endDaemon } from './leftovers.ts'
 import { keepToThisHost } from './library-settings.ts'
-import type { LifelineSpec } from './lifelines.ts'
+import type { LifelineSpec, TakeTasks } from './lifelines.ts'
 import { controlRun, join } from './process-control.ts'
 import { shieldProcess, suspendAborts } from './shield.ts'
 
 /** Time for the daemon to forward the last line of a process that cannot reach the driver, in ms. */
 const forwardMs = 500
+const pollMs = 2
 
 const at = process.argv.indexOf('--module')
 const named = process.argv[at + 1]
@@ -31,7 +36,7 @@ const workerData: LifelineSpec = { ...JSON.parse(process.env['TUTTI_MPI_LIFELINE
 delete process.env['TUTTI_MPI_TOKEN']
 if (!workerData.hasHosts) keepToThisHost()
 shieldProcess()
-const leader = startThread()
+const leader = keepThread()
 const driverLost = new AbortController()
 const lifeline = new Worker(new URL('./lifeline-thread.js', import.meta.url), { workerData, execArgv: [] })
 lifeline.on('error', (error: Error) => {
@@ -41,7 +46,7 @@ lifeline.on('error', (error: Error) => {
     abandonStart()
   }, forwardMs)
 })
-let onJob: (job: Uint8Array | undefined) => void = () => {}
+let onJob: (job: Uint8Array) => void = () => {}
 lifeline.on('message', (message: number | 'lost' | Uint8Array) => {
   if (message === 'lost') driverLost.abort()
   else if (typeof message === 'number') limitRetries(message)
@@ -49,22 +54,57 @@ lifeline.on('message', (message: number | 'lost' | Uint8Array) => {
 })
 
 const isFirst = process.env['OMPI_COMM_WORLD_RANK'] === '0'
-let job = isFirst ? await nextJob() : undefined
-// The module loads while MPI starts. If it fails, the run reports the error later.
-import(moduleUrl).catch(() => {})
-driverLost.signal.addEventListener('abort', () => onJob(undefined))
-do {
+const ended = Promise.withResolvers<undefined>()
+let isDriverLost = true
+driverLost.signal.addEventListener('abort', () => ended.resolve(undefined))
+let next = nextJob()
+if (workerData.tasks) {
+  const { moduleUrl: taskUrl, job } = workerData.tasks
+  // The first message shows that the driver knows the lifeline.
+  const [{ takeTasks }] = await Promise.all([import(new URL(taskUrl, packageUrl()).href), next])
+  next = nextJob()
+  const taking = (takeTasks as TakeTasks<unknown>)(leader, workerData, job)
+  taking.then(
+    (end) => {
+      isDriverLost = end.isDriverLost
+      ended.resolve(undefined)
+    },
+    (error: Error) => abandonStart(error.message),
+  )
+}
+for (;;) {
+  // An idle process waits here, because it would have to poll inside MPI.
+  const job = await Promise.race([ended.promise, next])
+  if (job === undefined) break
   // The next job can arrive while this process still closes the current run.
-  const next = nextJob()
+  next = nextJob()
+  // The module loads while MPI starts. If it fails, the run reports the error later.
+  import(moduleUrl).catch(() => {})
+  await takeLeader()
   await runJob(moduleUrl, isFirst ? job : undefined)
   if (!workerData.stays) process.exit(0)
-  // An idle process waits here, because it would have to poll inside MPI.
-  job = await next
-} while (!driverLost.signal.aborted)
-endDaemon(true)
+  restThread(leader, [])
+  if (workerData.tasks) dropRun()
+}
+endDaemon(isDriverLost)
 exitNow(0)
 
-function nextJob(): Promise<Uint8Array | undefined> {
+/** Frees the rows of a run, because the driver and the tasks need the memory for its scores. */
+function dropRun(): void {
+  giveBackMemory()
+  collectGarbage('all')
+  leader.postMessage({ type: 'tidy' } satisfies ToThread)
+}
+
+/** Waits until the thread has finished its current tasks. */
+async function takeLeader(): Promise<void> {
+  while (!takeThread(leader)) {
+    if (leader.threadId === -1) abandonStart('the first thread of a process has ended before its run')
+    await sleep(pollMs)
+  }
+}
+
+function nextJob(): Promise<Uint8Array> {
   return new Promise((resolve) => {
     onJob = resolve
   })

@@ -6,9 +6,10 @@ import { endAttempt, removeRescues, rescuesIn } from '../../engine/checkpoint/re
 import type { Job } from '../../engine/job/job.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { type LaunchOptions, type LaunchResult, usesMpi } from '../../fabric/launch.ts'
-import { launch } from '../../fabric/launchers/index.ts'
+import { launch as launchAnew } from '../../fabric/launchers/index.ts'
 import { offerEncoders, type SentEncoders } from '../../data/preprocessing/embedding/sent-encoders.ts'
 import type { SentCode } from '../../engine/job/worker-file.ts'
+import { launcherOnWorkers } from './start-workers.ts'
 import { sentCodeOf } from '../user-code/sent-code.ts'
 
 /** `code` and `encoders` are for other hosts. They are added after the plan, so that they change no fingerprint of a checkpoint. */
@@ -18,6 +19,7 @@ export type LaunchedJob = Job & { readonly attempt?: Attempt; readonly code?: Se
 export async function launchJob(options: LaunchOptions<Job>, isLocal: boolean): Promise<LaunchResult<RankResult>> {
   const { fabric, onEvent } = options
   const job: LaunchedJob = isLocal ? options.job : { ...options.job, code: await sentCodeOf(options.job), encoders: offerEncoders() }
+  const launch = launcherOnWorkers(options) ?? launchAnew
   if (job.checkpoint === undefined) return launch({ ...options, job })
   const { dir, isTemporary } = job.checkpoint
   const id = randomBytes(8).toString('hex')

@@ -160,7 +160,7 @@ function usageOf<J extends Job>({ spread, needsOf, heapBytes, stepBytes = 0, has
   const ofArrays = layouts.reduce((sum, { usedBytes }) => sum + usedBytes, numWorkers * (heapBytes?.(job) ?? 0))
   const ofSteps = numWorkers * stepBytes
   const ofThreads = (fabric === 'virtual' ? 1 : numWorkers + (firstProcess === 0 ? companions.length : 0)) * idleBytes.thread
-  const ofProcesses = usesMpi(fabric) ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
+  const ofProcesses = usesMpi(fabric) && !room.hasProcesses ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
   const ofBackends = hasBackend ? processesOnHost * idleBytes.backend : 0
   const ofGarbage = processesOnHost * Math.min(garbageBytes.most, garbageBytes.perRow * job.rows.rows)
   // Like idle workers, small steps are no reason to refuse a run.

@@ -5,9 +5,10 @@ import { present } from '../../base/present.ts'
 import { sumOf } from '../../base/sums.ts'
 import { callingThread } from '../../data/splits/calling-thread.ts'
 import type { TaskWorkers } from '../../data/splits/task.ts'
-import { fabricNames, usesMpi } from '../../fabric/launch.ts'
+import { fabricNames, type Launch, type LaunchOptions, usesMpi } from '../../fabric/launch.ts'
 import { numberOfHosts } from '../../fabric/mpi/host-list.ts'
 import { namedSlots } from '../../fabric/mpi/named-hosts.ts'
+import { worldSettings } from '../../fabric/mpi/world-settings.ts'
 import { startedByMpi } from '../../fabric/mpi/resident.ts'
 import { letIdleThreadsSleep } from '../../nn/runtime/onednn/library.ts'
 import { sendNoTelemetry } from '../../nn/runtime/ort-library.ts'
@@ -62,10 +63,21 @@ export function limitWorkers(workers: TaskWorkers, limits: Partial<CallLimits>):
   return { [Symbol.dispose]: () => void open?.delete(own) }
 }
 
+/** The way to start a run on the idle processes of task workers, if some fit it. The variables of a user's file must not stay in them. */
+export function launcherOnWorkers(options: LaunchOptions<unknown>): Launch | undefined {
+  if (!usesMpi(options.fabric) || !options.keepThreads) return undefined
+  const world = worldSettings(options)
+  return [...bySettings.values()].flatMap(({ scheduler }) => scheduler.launcherFor(world) ?? [])[0]
+}
+
 const withRows = (): Scheduler[] => [...bySettings.values()].flatMap(({ scheduler }) => (scheduler.holdsRows ? scheduler : []))
 
 /** The memory of the processes that keep splits, on all hosts together. They stay during a run. */
 export const taskWorkerBytes = (): number => sumOf(withRows().map(({ memoryBytes }) => memoryBytes))
+
+/** Whether processes with so many workers keep splits. */
+export const hasTaskProcesses = (workers: number): boolean =>
+  withRows().some(({ count, memoryBytes }) => count === workers && memoryBytes > 0)
 
 /** Whether the job has lost task workers, so that some of its hosts may be down. */
 export const hasLostTaskWorkers = ({ hosts }: SpreadOptions): boolean => withRows().some((scheduler) => scheduler.hadLossOn(hosts))

@@ -1,14 +1,17 @@
 /**
- * The messages of task workers. The calling thread may block, so a supervisor thread starts and watches them.
+ * The messages of task workers. These are the threads that also train (seat.ts). The calling thread may block, so a supervisor thread
+ * keeps the connections to processes.
  *
- *     calling thread ── start, stop ──▶ supervisor ── starts ──▶ threads, or `launch` for MPI
- *           └────────── items, results: one port for each worker; the supervisor relays those of MPI
+ *     scheduler ─▶ ThreadCrew ───────────────────────────────────▶ seats ─▶ threads
+ *     scheduler ─▶ Supervisor ─▶ MpiCrew, on its thread ─▶ socket ─▶ seats ─▶ threads of an MPI process
  */
 import type { MessagePort } from 'node:worker_threads'
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { TaskAddress } from '../../data/splits/task.ts'
-import type { WorkerOptions } from '../options/spec.ts'
+import type { DevicePlace } from '../../data/splits/this-worker.ts'
 import type { PassedCheck } from '../../fabric/hosts/ready-hosts.ts'
+import type { Launch } from '../../fabric/launch.ts'
+import type { WorkerOptions } from '../options/spec.ts'
 
 /** The options that say where task workers run. */
 export type Settings = Omit<WorkerOptions, 'workers'> & { readonly workers?: number }
@@ -37,17 +40,53 @@ export interface Results {
 export type FromWorker =
   Results | { readonly type: 'question'; readonly question: unknown } | { readonly type: 'warning'; readonly text: string }
 
-/** `start` replaces all missing workers. */
-export type ToSupervisor = 'start' | 'stop'
+/** What a thread must know to be a task worker. */
+export interface WorkerSpec {
+  readonly id: number
+  /** Only in an MPI process. */
+  readonly process?: {
+    readonly place: DevicePlace
+    /** The number of workers that share the process. */
+    readonly numWorkers: number
+    /** Whether all workers are on the host of the driver. */
+    readonly isLocal: boolean
+  }
+}
 
-export type FromSupervisor =
-  | { readonly type: 'started'; readonly workers: readonly { readonly id: number; readonly port: MessagePort }[] }
-  | { readonly type: 'lost'; readonly ids: readonly number[]; readonly error: ErrorJSON }
+/** The workers of one fabric, as the scheduler sees them. None of them keeps the program alive. */
+export interface Crew {
+  /** Starts all missing workers. */
+  start(): void
+  send(id: number, message: ToWorker): void
+  /** Delivers all messages without the event loop. If there are none, it blocks until one arrives. */
+  poll(timeoutMs: number): void
+  /** Drops the waiting items and the rows, and resolves when the current items have ended. */
+  close(): Promise<void>
+  /** Like {@link close}, but it blocks for a limited time, because the program exits. */
+  closeNow(timeoutMs: number): void
+  /** Lets the program end although {@link close} waits for a thread that hangs. Such a thread cannot be terminated safely. */
+  abandon(): void
+  /** Starts a run on the processes of this crew. Threads need no such call, because a run finds them at rest. */
+  readonly launch?: Launch
+}
+
+export type FromCrew =
+  /** Runs with the settings `world` can use these processes. */
+  | { readonly type: 'started'; readonly ids: readonly number[]; readonly world?: string }
+  | { readonly type: 'worker'; readonly id: number; readonly message: FromWorker }
+  /** Without an error, the processes have ended because a run on them has failed for a reason of its own. */
+  | { readonly type: 'lost'; readonly ids: readonly number[]; readonly error: ErrorJSON | undefined }
   | { readonly type: 'checked'; readonly checks: readonly PassedCheck[] }
   | { readonly type: 'failed'; readonly error: ErrorJSON }
   | { readonly type: 'warning'; readonly text: string }
 
-/** A connection to the calling thread. */
+/** `stop` waits for the runs on the processes, and `kill` does not. */
+export type ToSupervisor =
+  | { readonly type: 'start' | 'stop' | 'kill' }
+  | { readonly type: 'worker'; readonly id: number; readonly message: ToWorker }
+  | { readonly type: 'launch'; readonly port: MessagePort; readonly options: Uint8Array }
+
+/** A connection to a thread that listens with `Ports`. */
 export interface Line {
   readonly port: MessagePort
   /** Counts the messages on all ports, so that a blocked thread can wait for any of them. */
@@ -62,13 +101,10 @@ export interface SupervisorData extends Line {
   readonly hasStopped: Int32Array
 }
 
-/** The workers of one fabric, as the supervisor sees them. */
-export type Crew = Record<ToSupervisor, () => void | Promise<void>>
-
-/** Sends a message to the calling thread, and wakes it. */
-export function sendUp({ port, bell }: Line, message: FromWorker | FromSupervisor): void {
+/** Sends a message to the listening thread, and wakes it. */
+export function sendUp({ port, bell }: Line, message: FromWorker | FromCrew | 'closed'): void {
   // Arrays are copied. After a thread has transferred one, V8 discards its optimised code, and checks every access to a typed array.
-  port.postMessage(message, message.type === 'started' ? message.workers.map((worker) => worker.port) : [])
+  port.postMessage(message)
   Atomics.add(bell, 0, 1)
   Atomics.notify(bell, 0)
 }

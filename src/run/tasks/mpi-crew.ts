@@ -1,20 +1,22 @@
-import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import { errorFromJSON } from '../../base/errors.ts'
 import { present } from '../../base/present.ts'
-import type { LaunchResult } from '../../fabric/launch.ts'
+import type { LaunchOptions, LaunchResult } from '../../fabric/launch.ts'
 import { launch } from '../../fabric/launchers/index.ts'
 import { HostPool, type Placement } from '../launch/host-pool.ts'
 import { spreadOf } from '../launch/spread.ts'
-import { type Crew, type FromWorker, type SupervisorData, sendUp, type ToWorker } from './messages.ts'
+import { type FromWorker, type SupervisorData, sendUp, type ToWorker } from './messages.ts'
+import type { TaskJob } from './task-process.ts'
+import { worldSettings } from '../../fabric/mpi/world-settings.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
 import { passedChecks, addChecks } from '../../fabric/hosts/ready-hosts.ts'
 import { checkHostsOf } from '../launch/check-hosts-of.ts'
 import { warnOfShares } from '../launch/tell-placement.ts'
 
 /** Task workers under one mpirun. MPI ends all of them if one is lost, and the next start uses the hosts that still respond. */
-export class MpiCrew implements Crew {
+export class MpiCrew {
   readonly #data: SupervisorData
   readonly #hosts: HostPool
+  readonly #relays = new Map<number, Relay>()
   readonly #stop = new AbortController()
   #launched: Promise<void> | undefined
   #loss: LaunchResult<unknown>['loss']
@@ -29,6 +31,10 @@ export class MpiCrew implements Crew {
   start(): Promise<void> {
     this.#launched = this.#place().then((placement) => this.#launch(placement))
     return this.#launched
+  }
+
+  send(id: number, message: ToWorker): void {
+    this.#relays.get(id)?.add(message)
   }
 
   async stop(): Promise<void> {
@@ -54,47 +60,47 @@ export class MpiCrew implements Crew {
 
   async #launch(placement: Placement | undefined): Promise<void> {
     const settings = { ...this.#data.settings, ...placement }
-    const { fabric = 'mpi', hosts, timeoutMs, restarts } = settings
+    const { fabric = 'mpi', timeoutMs, restarts } = settings
     const spread = spreadOf(settings, { id: 'workers', fabrics: [fabric] })
-    const { workers, threadsPerProcess, isLocal } = spread
+    const { workers, threadsPerProcess, hosts, isLocal } = spread
     if (placement === undefined) warnOfShares(spread)
     sendUp(this.#data, { type: 'checked', checks: passedChecks() })
     const firstId = this.#numStarted
-    const relays = Array.from({ length: workers }, () => new Relay(this.#numStarted++))
-    sendUp(this.#data, { type: 'started', workers: relays.map(({ id, farPort }) => ({ id, port: farPort })) })
-    const { error, loss } = await launch({
-      ...{ fabric, workers, threadsPerProcess, ...accessOf(settings), ...present({ hosts, timeoutMs }) },
-      module: new URL('./task-rank.js', import.meta.url),
-      job: { firstId, threadsPerProcess, isLocal },
+    const ids = Array.from({ length: workers }, () => this.#numStarted++)
+    for (const id of ids) this.#relays.set(id, new Relay())
+    const options: LaunchOptions<TaskJob> = {
+      fabric,
+      workers,
+      threadsPerProcess,
+      ...accessOf(settings),
+      ...present({ timeoutMs, hosts: hosts.length > 0 ? hosts : undefined }),
+      module: new URL('../launch/rank-module.js', import.meta.url),
+      taskModule: new URL('./task-process.js', import.meta.url),
+      job: { firstId, isLocal },
       survives: restarts !== 0,
       stopAtOnce: this.#stop.signal,
-      answerRank: (rank) => relays[rank as number]!.next(),
-      onEvent: (message, rank) => sendUp({ port: relays[rank]!.port, bell: this.#data.bell }, message as FromWorker),
-    })
-    if (!error || this.#stop.signal.aborted) return
+      answerRank: async (rank) => await this.#relays.get(firstId + (rank as number))?.next(),
+      onEvent: (message, rank) => sendUp(this.#data, { type: 'worker', id: firstId + rank, message: message as FromWorker }),
+    }
+    sendUp(this.#data, { type: 'started', ids, world: worldSettings(options) })
+    const { error, loss } = await launch(options)
+    this.#relays.clear()
+    if (this.#stop.signal.aborted) return
     // At the first start, a host that cannot be reached is more likely a wrong name.
-    if (!loss && !(firstId > 0 && error.code === 'TRANSPORT')) throw errorFromJSON(error)
+    if (error && !loss && !(firstId > 0 && error.code === 'TRANSPORT')) throw errorFromJSON(error)
     this.#loss = loss
-    sendUp(this.#data, { type: 'lost', ids: relays.map(({ id }) => id), error })
+    sendUp(this.#data, { type: 'lost', ids, error })
   }
 }
 
 /** Holds the messages for one worker until it asks for them. */
 class Relay {
-  readonly id: number
-  readonly port: MessagePort
-  readonly farPort: MessagePort
   readonly #messages: ToWorker[] = []
   #wake = (): void => {}
 
-  constructor(id: number) {
-    const { port1, port2 } = new MessageChannel()
-    this.id = id
-    this.farPort = port2
-    this.port = port1.on('message', (message: ToWorker) => {
-      this.#messages.push(message)
-      this.#wake()
-    })
+  add(message: ToWorker): void {
+    this.#messages.push(message)
+    this.#wake()
   }
 
   async next(): Promise<ToWorker[]> {

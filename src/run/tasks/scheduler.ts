@@ -1,5 +1,4 @@
 import { serialize } from 'node:v8'
-import type { MessagePort } from 'node:worker_threads'
 import { CollectiveTimeoutError, type ErrorJSON, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { sumOf } from '../../base/sums.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -7,8 +6,10 @@ import { counted } from '../../base/text/format.ts'
 import { warn, warnOnce } from '../../base/warn.ts'
 import { answerAtOnce } from '../../data/splits/answer-worker.ts'
 import type { Call, OpenItem } from './call.ts'
-import type { FromSupervisor, FromWorker, Outcome, Results, Settings, ToWorker } from './messages.ts'
+import type { Crew, FromCrew, FromWorker, Outcome, Results, Settings, ToWorker } from './messages.ts'
 import { Supervisor } from './supervisor.ts'
+import { ThreadCrew } from './thread-crew.ts'
+import type { Launch } from '../../fabric/launch.ts'
 import { addChecks, outdateChecks } from '../../fabric/hosts/ready-hosts.ts'
 
 interface Bunch {
@@ -17,12 +18,11 @@ interface Bunch {
 }
 
 interface Member {
-  readonly port: MessagePort
+  send(message: ToWorker): void
   /** The bunch that the worker runs, and perhaps its next one. */
   readonly bunches: Bunch[]
   /** The calls whose input it has. */
   readonly calls: Set<Call>
-  cpuSeconds: number
   memoryBytes: number
   /** The time for which callers have waited for its next message, in ms. */
   silentMs: number
@@ -34,6 +34,13 @@ const mostLosses = 3
 const restMs = 5000
 /** A longer time between two polls does not count as silence, because the whole process may have been suspended. In ms. */
 const longestPollMs = 1000
+/** Maximum time that the end of the program waits for the workers, in ms. */
+const leaveMs = 1000
+
+const openCrews = new Set<Crew>()
+const closeCrews = (): void => {
+  for (const crew of openCrews) crew.closeNow(leaveMs)
+}
 
 /** Gives the items of all open calls to the workers. It starts workers whenever some are missing and there is work. */
 export class Scheduler {
@@ -43,7 +50,10 @@ export class Scheduler {
   /** The open calls, with the functions that wake their callers. */
   readonly #calls = new Map<Call, () => void>()
   readonly #batches = new Set<string>()
-  #supervisor: Supervisor | undefined
+  #crew: Crew | undefined
+  /** The settings of the runs that can use the processes. */
+  #world: string | undefined
+  #lacksWorkers = false
   /** A loss whose workers are not replaced yet. */
   #loss: ErrorJSON | undefined
   #numRestarts = 0
@@ -73,35 +83,52 @@ export class Scheduler {
     return hadLoss && this.#settings.fabric !== 'threads' && String(this.#settings.hosts) === String(hosts)
   }
 
+  /** The way to start a run on the processes of the workers, if they are idle and have these settings. */
+  launcherFor(world: string): Launch | undefined {
+    return this.#world === world && this.#calls.size === 0 ? this.#crew?.launch : undefined
+  }
+
   start(): void {
     this.#restLater()
-    if (this.#supervisor) return
-    this.#supervisor = new Supervisor(this.#settings, (message) => this.#fromSupervisor(message))
-    this.#supervisor.send('start')
+    if (this.#crew) return
+    const receive = (message: FromCrew): void => {
+      if (crew === this.#crew) this.#fromCrew(message)
+      else if (message.type === 'warning') warn(message.text)
+    }
+    const { fabric, workers } = this.#settings
+    const crew: Crew = fabric === 'threads' ? new ThreadCrew(workers!, receive) : new Supervisor(this.#settings, receive)
+    if (openCrews.size === 0) process.on('exit', closeCrews)
+    openCrews.add(crew)
+    this.#crew = crew
+    crew.start()
   }
 
   /** Ends the workers, and fails the open calls. A later call starts new workers. */
   async stop(error: ErrorJSON = { code: 'ABORT', message: 'the workers were stopped', details: {} }): Promise<void> {
-    const supervisor = this.#supervisor
+    const crew = this.#crew
     for (const [call, wake] of this.#calls) {
       call.fail(errorFromJSON(error))
       wake()
     }
     for (const each of [this.#calls, this.#members, this.#batches]) each.clear()
-    this.#supervisor = this.#loss = undefined
+    this.#crew = this.#world = this.#loss = undefined
+    this.#lacksWorkers = false
     this.#numRestarts = 0
-    await supervisor?.close()
+    if (!crew) return
+    await crew.close()
+    openCrews.delete(crew)
+    if (openCrews.size === 0) process.off('exit', closeCrews)
   }
 
   /** Runs the items of a call until the result is disposed. */
   open(call: Call, wake = (): void => {}): Disposable {
-    this.start()
     this.#calls.set(call, wake)
+    this.start()
     this.#polledMs = performance.now()
     return {
       [Symbol.dispose]: () => {
         this.#calls.delete(call)
-        for (const member of this.#members.values()) if (member.calls.delete(call)) send(member, { type: 'end', call: call.id })
+        for (const member of this.#members.values()) if (member.calls.delete(call)) member.send({ type: 'end', call: call.id })
         this.#restLater()
       },
     }
@@ -113,7 +140,7 @@ export class Scheduler {
 
   free(batch: string): void {
     this.#batches.delete(batch)
-    for (const member of this.#members.values()) send(member, { type: 'free', batch })
+    for (const member of this.#members.values()) member.send({ type: 'free', batch })
     this.#restLater()
   }
 
@@ -123,14 +150,14 @@ export class Scheduler {
     for (const member of this.#members.values())
       if (member.bunches.length > 0) member.silentMs += Math.min(longestPollMs, now - this.#polledMs)
     this.#polledMs = now
-    this.#supervisor?.poll(timeoutMs)
+    this.#crew?.poll(timeoutMs)
     for (const [id, { bunches, silentMs }] of this.#members)
       if (bunches[0] && silentMs > bunches[0].call.limits.timeoutMs) this.#timeOut(id, bunches[0].call.limits.timeoutMs)
   }
 
   /** Gives each worker a bunch of items, and then a second one, so that it need not wait for the driver. */
   dispatch(): void {
-    if (this.#loss && this.#calls.size > 0) this.#restart(this.#loss)
+    if (this.#lacksWorkers && this.#calls.size > 0) this.#restart(this.#loss)
     const ids = [...this.#members.keys()]
     for (const numBunches of [0, 1]) {
       for (const [id, member] of this.#members) {
@@ -150,11 +177,11 @@ export class Scheduler {
   }
 
   #timeOut(id: number, timeoutMs: number): void {
-    const supervisor = this.#supervisor
+    const crew = this.#crew
     const fix = 'check whether a worker hangs, or raise timeoutMs'
     const text = faultText('workers: timed out', `a result within ${timeoutMs} ms`, `no response from rank ${id}`, fix)
     void this.stop(new CollectiveTimeoutError(text, { ranks: [id] }).toJSON())
-    supervisor?.abandon()
+    crew?.abandon()
   }
 
   #restLater(): void {
@@ -162,66 +189,69 @@ export class Scheduler {
     this.#rest = setTimeout(() => this.#calls.size + this.#batches.size === 0 && void this.stop(), restMs).unref()
   }
 
-  #restart(loss: ErrorJSON): void {
+  #restart(loss: ErrorJSON | undefined): void {
     const { restarts } = this.#settings
+    this.#lacksWorkers = false
     this.#loss = undefined
-    if (this.#numRestarts++ === restarts) {
+    if (loss && this.#numRestarts++ === restarts) {
       void this.stop({ ...loss, message: `${loss.message}; the job has reached its limit of ${counted(restarts, 'restart')}` })
       return
     }
-    warn(`${loss.message}; other workers take over its rows`)
-    this.#supervisor?.send('start')
+    if (loss) warn(`${loss.message}; other workers take over its rows`)
+    this.#crew?.start()
   }
 
-  #fromSupervisor(message: FromSupervisor): void {
-    if (message.type === 'warning') warn(message.text)
+  #fromCrew(message: FromCrew): void {
+    if (message.type === 'worker') this.#fromWorker(this.#members.get(message.id)!, message.message)
+    else if (message.type === 'warning') warn(message.text)
     else if (message.type === 'failed') void this.stop(message.error)
     else if (message.type === 'checked') addChecks(message.checks)
     else if (message.type === 'lost') this.#lose(message.ids, message.error)
-    else for (const { id, port } of message.workers) this.#add(id, port)
+    else this.#add(message.ids, message.world)
     this.dispatch()
   }
 
-  #add(id: number, port: MessagePort): void {
-    const member: Member = { port, bunches: [], calls: new Set(), cpuSeconds: 0, memoryBytes: 0, silentMs: 0 }
-    this.#members.set(id, member)
-    this.#supervisor?.listen(port, (message: FromWorker) => this.#fromWorker(member, message))
+  #add(ids: readonly number[], world: string | undefined): void {
+    this.#world = world
+    for (const id of ids) {
+      const send = (message: ToWorker): void => this.#crew?.send(id, message)
+      this.#members.set(id, { send, bunches: [], calls: new Set(), memoryBytes: 0, silentMs: 0 })
+    }
   }
 
-  #lose(ids: readonly number[], error: ErrorJSON): void {
-    outdateChecks()
+  #lose(ids: readonly number[], error: ErrorJSON | undefined): void {
+    if (error) outdateChecks()
     const lost = ids.flatMap((id) => this.#members.get(id) ?? [])
     for (const id of ids) this.#members.delete(id)
-    for (const { port, bunches } of lost) {
-      this.#supervisor?.drop(port)
+    for (const { bunches } of lost) {
       const items = bunches.flatMap((bunch) => bunch.items)
-      if (items[0] && ++items[0].losses === mostLosses && this.#settings.restarts === undefined) {
+      if (error && items[0] && ++items[0].losses === mostLosses && this.#settings.restarts === undefined) {
         const message = `${error.message}; this happened ${mostLosses} times on the same rows (check the memory of the hosts, or use fewer workers)`
         this.#settle(items.shift()!, { error: { ...error, message } })
       }
       for (const item of items) item.call.retry(item)
     }
+    this.#world = undefined
+    this.#lacksWorkers = true
     this.#loss = error
   }
 
   #fromWorker(member: Member, message: FromWorker): void {
     member.silentMs = 0
     if (message.type === 'warning') warnOnce(member.bunches[0]?.call ?? this, message.text)
-    else if (message.type === 'question') send(member, { type: 'answer', ...answerTo(message.question) })
+    else if (message.type === 'question') member.send({ type: 'answer', ...answerTo(message.question) })
     else this.#takeResults(member, message)
   }
 
   #takeResults(member: Member, message: Results): void {
     const { call, items } = member.bunches.shift()!
     call.itemMs = message.elapsedMs / items.length
-    this.usage.cpuSeconds += message.cpuSeconds - member.cpuSeconds
-    member.cpuSeconds = message.cpuSeconds
+    this.usage.cpuSeconds += message.cpuSeconds
     member.memoryBytes = message.memoryBytes
     for (const [at, outcome] of message.outcomes.entries()) {
       if ('bytes' in outcome) this.usage.receivedBytes += outcome.bytes.length
       this.#settle(items[at]!, outcome)
     }
-    this.dispatch()
   }
 
   #settle(item: OpenItem, outcome: Outcome): void {
@@ -230,16 +260,12 @@ export class Scheduler {
   }
 }
 
-function send({ port }: Member, message: ToWorker): void {
-  port.postMessage(message)
-}
-
 function assign(member: Member, bunch: Bunch): void {
   const { call, items } = bunch
-  if (!member.calls.has(call)) send(member, { type: 'begin', call: call.id, task: call.task, input: call.input })
+  if (!member.calls.has(call)) member.send({ type: 'begin', call: call.id, task: call.task, input: call.input })
   member.calls.add(call)
   member.bunches.push(bunch)
-  send(member, { type: 'items', call: call.id, items: items.map(({ bytes }) => bytes) })
+  member.send({ type: 'items', call: call.id, items: items.map(({ bytes }) => bytes) })
 }
 
 function answerTo(question: unknown): Outcome {

@@ -1,28 +1,40 @@
-/** The entry point of the thread that starts task workers, and reports their loss. */
+/** The entry point of the thread that starts the processes of task workers, and reports their loss. */
 import { workerData } from 'node:worker_threads'
+import { runCleanups } from '../../base/before-exit.ts'
 import { errorToJSON } from '../../base/errors.ts'
-import { type SupervisorData, sendUp, type ToSupervisor } from './messages.ts'
-import { threadCrew } from './thread-crew.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
+import { launch } from '../../fabric/launchers/index.ts'
+import { type SupervisorData, sendUp, type ToSupervisor } from './messages.ts'
+import { MpiCrew } from './mpi-crew.ts'
+import { serveLaunch } from './relayed-launch.ts'
 
 const data = workerData as SupervisorData
 const fail = (error: unknown): void => sendUp(data, { type: 'failed', error: errorToJSON(error) })
-// A blocked caller would not see the end of this thread.
 process.on('uncaughtException', fail)
-// The first ring shows that this thread runs, even if it must then wait for hosts.
-Atomics.add(data.bell, 0, 1)
 forwardWarnings((text) => sendUp(data, { type: 'warning', text }))
 
-const crew = data.settings.fabric === 'threads' ? threadCrew(data) : import('./mpi-crew.ts').then(({ MpiCrew }) => new MpiCrew(data))
-data.port.on('message', (command: ToSupervisor) => void obey(command))
+const crew = new MpiCrew(data)
+let runs: Promise<unknown> = Promise.resolve()
+data.port.on('message', (message: ToSupervisor | undefined) => void (message && obey(message).catch(fail)))
 
-async function obey(command: ToSupervisor): Promise<void> {
-  try {
-    await (await crew)[command]()
-  } catch (error) {
-    fail(error)
+async function obey(message: ToSupervisor): Promise<void> {
+  switch (message.type) {
+    case 'start':
+      return await crew.start()
+    case 'worker':
+      return crew.send(message.id, message.message)
+    case 'launch':
+      runs = Promise.all([runs, serveLaunch(message.port, message.options, launch)])
+      return
+    case 'stop':
+      return await runs.then(() => crew.stop()).finally(leave)
+    case 'kill':
+      runCleanups()
+      leave()
   }
-  if (command !== 'stop') return
+}
+
+function leave(): void {
   Atomics.store(data.hasStopped, 0, 1)
   Atomics.notify(data.hasStopped, 0)
   process.exit()

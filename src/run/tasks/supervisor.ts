@@ -1,102 +1,95 @@
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { beforeExitNow } from '../../base/before-exit.ts'
 import { errorToJSON, TransportError } from '../../base/errors.ts'
+import { giveBackMemory } from '../../base/memory/machine.ts'
 import { processState } from '../../base/memory/once-a-process.ts'
 import { faultText } from '../../base/text/fault-text.ts'
-import type { FromSupervisor, Settings, SupervisorData, ToSupervisor } from './messages.ts'
 import { passedChecks } from '../../fabric/hosts/ready-hosts.ts'
+import type { LaunchOptions, LaunchResult } from '../../fabric/launch.ts'
+import type { Crew, FromCrew, Settings, SupervisorData, ToSupervisor, ToWorker } from './messages.ts'
+import { Ports } from './ports.ts'
+import { followLaunch, plainOptions } from './relayed-launch.ts'
 
-/** Maximum time that the end of the program waits for the workers, in ms. */
-const leaveMs = 1000
-/** Maximum time that a blocked caller waits for the supervisor thread to start, in ms. */
-const startMs = 60_000
+/** Maximum time that an immediate exit waits for the end of mpirun, in ms. */
+const killMs = 1000
 
-const sharedWord = (): Int32Array => new Int32Array(new SharedArrayBuffer(4))
-
-/** The caller's end of the supervisor thread, and of the ports of its workers. None of them keeps the program alive. */
-export class Supervisor {
-  readonly #bell = sharedWord()
-  readonly #hasStopped = sharedWord()
-  readonly #listeners = new Map<MessagePort, (message: never) => void>()
+/** Task workers in MPI processes. This is the caller's end of the thread that starts and watches them. */
+export class Supervisor implements Crew {
+  readonly #ports = new Ports()
+  readonly #hasStopped = new Int32Array(new SharedArrayBuffer(4))
   readonly #port: MessagePort
   readonly #thread: Worker
   readonly #exited: Promise<unknown>
-  readonly #fail: (error: unknown) => void
-  #waitedMs = 0
+  #numRuns = 0
 
-  constructor(settings: Settings, receive: (message: FromSupervisor) => void) {
+  constructor(settings: Settings, receive: (message: FromCrew) => void) {
     const { port1, port2 } = new MessageChannel()
-    const workerData: SupervisorData = { settings, checks: passedChecks(), port: port2, bell: this.#bell, hasStopped: this.#hasStopped }
-    // Create the shared state of `onceAProcess` first, so that the new threads inherit it.
+    const { bell } = this.#ports
+    const workerData: SupervisorData = { settings, checks: passedChecks(), port: port2, bell, hasStopped: this.#hasStopped }
+    // Create the shared state of `onceAProcess` first, so that the new thread inherits it.
     processState()
     this.#thread = new Worker(new URL('./supervisor-thread.js', import.meta.url), { workerData, transferList: [port2], execArgv: [] })
-    this.#fail = (error) => receive({ type: 'failed', error: errorToJSON(error) })
-    this.#thread.on('error', this.#fail).unref()
+    const fail = (error: unknown): void => receive({ type: 'failed', error: errorToJSON(error) })
+    this.#thread.on('error', fail).unref()
     this.#port = port1
-    this.listen(port1, receive)
-    const stopNow = (): void => {
-      this.send('stop')
-      Atomics.wait(this.#hasStopped, 0, 0, leaveMs)
-    }
-    const forget = settings.fabric === 'threads' ? undefined : beforeExitNow(stopNow)
-    process.setMaxListeners(process.getMaxListeners() && process.getMaxListeners() + 1).on('exit', stopNow)
-    this.#exited = new Promise((resolve) => this.#thread.on('exit', resolve)).then(() => {
-      forget?.()
-      process.off('exit', stopNow).setMaxListeners(Math.max(0, process.getMaxListeners() - 1))
-    })
+    this.#ports.listen(port1, { receive, onEnd: () => fail(endedEarly()) })
+    const forget = beforeExitNow(() => this.#waitFor('kill', killMs))
+    this.#exited = new Promise((resolve) => this.#thread.on('exit', resolve)).then(forget)
   }
 
-  send(command: ToSupervisor): void {
-    this.#port.postMessage(command)
+  start(): void {
+    this.#tell({ type: 'start' })
   }
 
-  listen(port: MessagePort, receive: (message: never) => void): void {
-    this.#listeners.set(port, receive)
-    port.on('message', (message) => this.#listeners.get(port)?.(message as never)).unref()
+  send(id: number, message: ToWorker): void {
+    this.#tell({ type: 'worker', id, message })
   }
 
-  /** Delivers the last messages of a port, and closes it. */
-  drop(port: MessagePort): void {
-    this.#deliver(port)
-    this.#listeners.delete(port)
-    port.close()
-  }
-
-  /** Delivers all messages without the event loop. If there are none, it blocks until one arrives. */
   poll(timeoutMs: number): void {
-    const rung = Atomics.load(this.#bell, 0)
-    let count = 0
-    for (const port of this.#listeners.keys()) count += this.#deliver(port)
-    if (count === 0) Atomics.wait(this.#bell, 0, rung, timeoutMs)
-    if (Atomics.load(this.#bell, 0) === 0) this.#requireStart(timeoutMs)
+    this.#ports.poll(timeoutMs)
   }
 
-  /** Node reports a thread that fails to load only through the event loop, so a blocked caller would wait forever. */
-  #requireStart(waitedMs: number): void {
-    this.#waitedMs += waitedMs
-    if (this.#waitedMs < startMs) return
-    const fix = 'check NODE_OPTIONS and the installation, or use one worker'
-    this.#fail(new TransportError(faultText('workers: a thread did not start', `an answer within ${startMs / 1000} s`, 'none', fix)))
+  readonly launch = async <Job, Result>(options: LaunchOptions<Job>): Promise<LaunchResult<Result>> => {
+    // The processes check the free memory, and cannot make this thread release what it keeps for reuse.
+    giveBackMemory()
+    const { port1, port2 } = new MessageChannel()
+    this.#port.postMessage({ type: 'launch', port: port2, options: plainOptions(options) } satisfies ToSupervisor, [port2])
+    this.#numRuns++
+    try {
+      return ((await followLaunch(port1, options)) as LaunchResult<Result> | undefined) ?? Promise.reject(endedEarly())
+    } finally {
+      this.#numRuns--
+      // The warnings of the run take the other port.
+      this.poll(0)
+    }
   }
 
-  /** Resolves when all workers have ended. */
   async close(): Promise<void> {
-    this.#listeners.clear()
-    this.send('stop')
+    this.#tell({ type: 'stop' })
     this.#thread.ref()
     await this.#exited
   }
 
-  /** Lets the program end although {@link close} waits for a thread that hangs. Such a thread cannot be terminated safely. */
+  /** The workers of a run are left alive, because they save their state when they lose the driver. */
+  closeNow(timeoutMs: number): void {
+    if (this.#numRuns === 0) this.#waitFor('stop', timeoutMs)
+  }
+
   abandon(): void {
     this.#thread.unref()
   }
 
-  #deliver(port: MessagePort): number {
-    for (let count = 0; ; count++) {
-      const received = receiveMessageOnPort(port)
-      if (!received) return count
-      this.#listeners.get(port)?.(received.message as never)
-    }
+  #tell(message: ToSupervisor): void {
+    this.#port.postMessage(message)
   }
+
+  #waitFor(type: 'stop' | 'kill', timeoutMs: number): void {
+    this.#tell({ type })
+    Atomics.wait(this.#hasStopped, 0, 0, timeoutMs)
+  }
+}
+
+function endedEarly(): TransportError {
+  const fix = 'check the free memory, NODE_OPTIONS and the installation'
+  return new TransportError(faultText('workers: the thread that watches them has ended', 'it to stay', 'no answer', fix))
 }

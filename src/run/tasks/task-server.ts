@@ -4,32 +4,28 @@ import { AbortError, errorFromJSON, errorToJSON } from '../../base/errors.ts'
 import { lendBlockArrays } from '../../data/disk/block-arrays.ts'
 import { askDriverWith } from '../../data/files/file-refs.ts'
 import { KeptForCall } from '../../data/splits/kept-for-call.ts'
+import { SplitStore } from '../../data/splits/split-store.ts'
 import { startTask } from '../../data/splits/start-task.ts'
 import { thisWorker } from '../../data/splits/this-worker.ts'
-import { usageNow } from '../../fabric/launchers/usage.ts'
-import type { FromWorker, Outcome, ToWorker } from './messages.ts'
+import { closeUsage, usageNow } from '../../fabric/launchers/usage.ts'
+import type { FromWorker, Outcome, ToWorker, WorkerSpec } from './messages.ts'
 import { forwardWarnings } from '../../base/forward-warnings.ts'
 
 /** Runs the items of one worker, one after the other. */
 export class TaskServer {
   readonly #send: (message: FromWorker) => void
-  readonly #share: number
+  readonly #spec: WorkerSpec
   /** The function of each open call. */
   readonly #calls = new Map<number, (item: unknown) => Promise<unknown>>()
   readonly #asked: ((answer: Outcome) => void)[] = []
   #work = Promise.resolve()
   #isClosed = false
   readonly #kept = new KeptForCall()
+  readonly #store = new SplitStore()
 
-  /** @param share - The worker's share of its process, or 0 in that of the driver */
-  constructor(id: number, share: number, send: (message: FromWorker) => void) {
+  constructor(spec: WorkerSpec, send: (message: FromWorker) => void) {
     this.#send = send
-    this.#share = share
-    thisWorker.id = id
-    thisWorker.kept = this.#kept
-    thisWorker.ask = (question) => this.#ask(question)
-    askDriverWith(thisWorker.ask)
-    forwardWarnings((text) => send({ type: 'warning', text }))
+    this.#spec = spec
   }
 
   receive(message: ToWorker): void {
@@ -47,7 +43,7 @@ export class TaskServer {
         this.#work = this.#work.then(() => this.#run(message.call, message.items))
         return
       case 'free':
-        this.#work = this.#work.then(() => thisWorker.store.free(message.batch))
+        this.#work = this.#work.then(() => this.#store.free(message.batch))
         return
       case 'end':
         this.#calls.delete(message.call)
@@ -58,21 +54,43 @@ export class TaskServer {
     }
   }
 
-  /** Drops the waiting items, and resolves when the current one has ended. */
-  close(): Promise<void> {
+  /** Drops the waiting items. When the current one has ended, it frees all rows. */
+  async close(): Promise<void> {
     this.#isClosed = true
     this.#calls.clear()
     for (const answer of this.#asked.splice(0)) answer({ error: new AbortError().toJSON() })
-    return this.#work
+    await this.#work
+    this.#kept[Symbol.dispose]()
+    this.#store.freeAll()
   }
 
   async #run(call: number, items: readonly Uint8Array[]): Promise<void> {
     const started = performance.now()
     const outcomes: Outcome[] = []
-    for (const item of items) outcomes.push(await this.#outcomeOf(call, item))
-    const memoryBytes = this.#share && this.#share * process.memoryUsage.rss()
-    const { cpuSeconds } = usageNow(this.#share === 1)
+    {
+      using _role = this.#takeRole()
+      for (const item of items) outcomes.push(await this.#outcomeOf(call, item))
+    }
+    const numWorkers = this.#spec.process?.numWorkers
+    const memoryBytes = numWorkers === undefined ? 0 : process.memoryUsage.rss() / numWorkers
+    const { cpuSeconds } = usageNow(numWorkers === 1)
+    closeUsage()
     this.#send({ type: 'results', outcomes, elapsedMs: performance.now() - started, cpuSeconds, memoryBytes })
+  }
+
+  /** The thread is a task worker only while it has items. In a run, it may be the driver of its own fits. */
+  #takeRole(): Disposable {
+    const before = { ...thisWorker }
+    const ask = (question: unknown): Promise<unknown> => this.#ask(question)
+    Object.assign(thisWorker, { id: this.#spec.id, place: this.#spec.process?.place, store: this.#store, kept: this.#kept, ask })
+    askDriverWith(ask)
+    forwardWarnings((text) => this.#send({ type: 'warning', text }))
+    return {
+      [Symbol.dispose]() {
+        Object.assign(thisWorker, before)
+        askDriverWith(undefined)
+      },
+    }
   }
 
   async #outcomeOf(call: number, item: Uint8Array): Promise<Outcome> {

@@ -1,34 +1,72 @@
-import { MessageChannel, Worker } from 'node:worker_threads'
-import { PeerLostError } from '../../base/errors.ts'
-import { type Crew, type SupervisorData, sendUp } from './messages.ts'
+import { errorToJSON, PeerLostError } from '../../base/errors.ts'
+import type { Crew, FromCrew, ToWorker } from './messages.ts'
+import { Ports } from './ports.ts'
+import { Seat } from './seat.ts'
 
 /** Task workers on threads of the driver's process. */
-export function threadCrew(data: SupervisorData): Crew {
-  const threads = new Set<Worker>()
-  let numStarted = 0
+export class ThreadCrew implements Crew {
+  readonly #size: number
+  readonly #receive: (message: FromCrew) => void
+  readonly #ports = new Ports()
+  readonly #seats = new Map<number, Seat>()
+  #numStarted = 0
 
-  function startThread() {
-    const [id, { port1, port2 }] = [numStarted++, new MessageChannel()]
-    const workerData = { id, port: port2, bell: data.bell }
-    const thread = new Worker(new URL('./task-thread.js', import.meta.url), { workerData, transferList: [port2], execArgv: [] })
-    let cause = 'the end of its thread'
-    threads.add(thread)
-    thread.on('error', ({ message }: Error) => {
-      cause = message
-    })
-    thread.on('exit', () => {
-      threads.delete(thread)
-      const error = new PeerLostError(`rank ${id} lost — expected all workers to finish, got: ${cause}`, { ranks: [id] })
-      sendUp(data, { type: 'lost', ids: [id], error: error.toJSON() })
-    })
-    return { id, port: port1 }
+  constructor(size: number, receive: (message: FromCrew) => void) {
+    this.#size = size
+    this.#receive = receive
   }
 
-  return {
-    start: () => sendUp(data, { type: 'started', workers: Array.from({ length: data.settings.workers! - threads.size }, startThread) }),
-    async stop() {
-      // Terminating a thread inside native code would abort the process, so each thread ends by itself.
-      await Promise.all(Array.from(threads, (thread) => new Promise((resolve) => thread.on('exit', resolve).postMessage('exit'))))
-    },
+  start(): void {
+    this.#failOnError(() => {
+      const ids = Array.from({ length: this.#size - this.#seats.size }, () => this.#addSeat())
+      this.#receive({ type: 'started', ids })
+    })
+  }
+
+  send(id: number, message: ToWorker): void {
+    this.#failOnError(() => this.#seats.get(id)?.send(message))
+  }
+
+  poll(timeoutMs: number): void {
+    this.#ports.poll(timeoutMs)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#seats.values(), (seat) => seat.close()))
+  }
+
+  /** The exit terminates all threads, and a thread inside native code would abort the process. */
+  closeNow(timeoutMs: number): void {
+    void this.close()
+    const end = performance.now() + timeoutMs
+    while (this.#seats.values().some((seat) => !seat.isEmpty) && performance.now() < end) this.poll(10)
+  }
+
+  abandon(): void {
+    for (const seat of this.#seats.values()) seat.abandon()
+  }
+
+  #addSeat(): number {
+    const id = this.#numStarted++
+    const seat = new Seat({ id }, this.#ports, {
+      receive: (message) => this.#receive({ type: 'worker', id, message }),
+      lose: (cause) => {
+        this.#seats.delete(id)
+        void seat.close()
+        const error = new PeerLostError(`rank ${id} lost — expected all workers to finish, got: ${cause}`, { ranks: [id] })
+        this.#receive({ type: 'lost', ids: [id], error: error.toJSON() })
+      },
+    })
+    this.#seats.set(id, seat)
+    return id
+  }
+
+  /** The system may refuse another thread. */
+  #failOnError(action: () => void): void {
+    try {
+      action()
+    } catch (error) {
+      this.#receive({ type: 'failed', error: errorToJSON(error) })
+    }
   }
 }
