@@ -72,8 +72,6 @@ describe('on threads', () => {
 
   it('a blocked caller learns that a thread has run out of memory', () => {
     const script = `
-      import { startWorkers } from ${addressOf('run/launch/start-workers.js')}
-      import { hoard } from '${module.href}'
       import { syncBuiltinESMExports } from 'node:module'
       import threads from 'node:worker_threads'
       threads.Worker = class extends threads.Worker {
@@ -82,6 +80,8 @@ describe('on threads', () => {
         }
       }
       syncBuiltinESMExports()
+      const { startWorkers } = await import(${addressOf('run/launch/start-workers.js')})
+      const { hoard } = await import('${module.href}')
       try {
         Array.from(startWorkers({ workers: 2, restarts: 0 }).runBlocking(hoard, undefined, [0]))
       } catch ({ code, message }) {
