@@ -6,6 +6,7 @@ import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
 import type { Activation } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
+import { floats } from './rule.ts'
 
 const bytesEach = Float32Array.BYTES_PER_ELEMENT
 
@@ -87,6 +88,15 @@ export class Blocks {
     this.#record.run(primitive, { dst: operand(value), diffDst: operand(upstream), diffSrc: operand(to) })
   }
 
+  /** Runs JavaScript on some blocks. */
+  loop<Name extends string>(
+    body: (arrays: Readonly<Record<Name, Float32Array>>) => void,
+    slots: Readonly<Record<NoInfer<Name>, Slot>>,
+  ): void {
+    const operands = Object.fromEntries(Object.entries<Slot>(slots).map(([name, slot]) => [name, floats(slot)]))
+    this.#record.loop(operands, (arrays) => () => body(arrays as Record<Name, Float32Array>))
+  }
+
   copy(from: Slot, to: Slot): Slot {
     const data = this.#line(to)
     this.#record.reorder({ slot: from, descriptor: data }, { slot: to, descriptor: data })
@@ -137,6 +147,17 @@ export class Blocks {
     const seen = { slot, descriptor: this.#resources.strided([count, hidden, hidden], [square, 1, hidden]) }
     const shapes = { x: [1, batch, hidden], weights: [count, hidden, hidden], y: [count, batch, hidden] }
     return this.#product(shapes, seen, packs, bias)
+  }
+
+  /** Like {@link forward}, as a single product for gates that are side by side: y += x·Wᵀ. */
+  forwardSideBySide(recurrent: string, gates: number, packs: boolean): (x: Slot, y: Slot) => void {
+    const [batch, hidden] = [this.#batch, this.#hidden]
+    const shape = [1, hidden, gates * hidden]
+    const seen = {
+      slot: this.#record.plainSlot(recurrent),
+      descriptor: this.#resources.strided(shape, [gates * hidden * hidden, 1, hidden]),
+    }
+    return this.#product({ x: [1, batch, hidden], weights: shape, y: [1, batch, gates * hidden] }, seen, packs)
   }
 
   /** Multiplies the side-by-side gradients of the gate pre-activations by the weights: dx += dy·W. */

@@ -12,31 +12,52 @@ export const lstm: DnnRule<'lstm'> = {
     const [projected, recurrent, state] = node.inputs as [string, string, string?]
     const [, steps, batch, hidden] = node.shape.map(Number) as [number, number, number, number]
     const blocks = new Blocks(context, batch, hidden)
-    const gates = blocks.make(4 * steps)
-    blocks.arrange([steps, 4], record.plainSlot(projected), blocks.sideBySide(4), gates, blocks.byStep(4))
-    const addProduct = blocks.forward(recurrent, [0, 4], isMeasuredPacked(context) ?? false)
+    const gates = blocks.copy(record.plainSlot(projected), blocks.make(4 * steps))
+    const addProduct = blocks.forwardSideBySide(recurrent, 4, isMeasuredPacked(context) ?? false)
     const value = record.defineNew(node.id)
-    const before = blocks.initial(state, 2)
-    let [h, c] = [blocks.at(before, 0), blocks.at(before, 1)]
-    const squashed = blocks.make(1)
+    const first = blocks.initial(state, 2)
     for (let t = 0; t < steps; t++) {
-      addProduct(h, blocks.at(gates, 4 * t, 4))
-      const [input, forget, candidate, output] = blocks.gatesIn(gates, 4 * t)
-      const both = blocks.at(gates, 4 * t, 2)
-      blocks.activate('sigmoid', both, both)
-      blocks.activate('tanh', candidate, candidate)
-      blocks.activate('sigmoid', output, output)
+      const own = blocks.at(gates, 4 * t, 4)
+      const result = blocks.at(value, t)
       const cell = blocks.at(value, steps + t)
-      blocks.combine('mul', [forget, c], cell)
-      blocks.combine('mul', [input, candidate], cell, true)
-      blocks.activate('tanh', cell, squashed)
-      ;[h, c] = [blocks.at(value, t), cell]
-      blocks.combine('mul', [output, squashed], h)
+      addProduct(t > 0 ? blocks.at(value, t - 1) : blocks.at(first, 0), own)
+      blocks.activate('sigmoid', own, own)
+      blocks.loop(fillCells(hidden), { gates: own, before: t > 0 ? blocks.at(value, steps + t - 1) : blocks.at(first, 1), cell })
+      blocks.activate('sigmoid', cell, result)
+      blocks.loop(gateResults(hidden), { gates: own, result })
     }
     const [companion] = fusions.companionsOf.get(node.id) ?? []
-    if (companion !== undefined) blocks.arrange([steps, 4], gates, blocks.byStep(4), record.defineNew(companion), blocks.byGate(steps))
+    if (companion !== undefined) blocks.arrange([steps, 4], gates, blocks.sideBySide(4), record.defineNew(companion), blocks.byGate(steps))
   },
 }
+
+type Arrays<Name extends string> = Readonly<Record<Name, Float32Array>>
+
+/** tanh(x), given the sigmoid of x, within 3e-7. So one call activates all gates, and oneDNN's tanh is also far slower on some processors. */
+const tanhBySigmoid = (p: number): number => (2 * p - 1) / (1 - 2 * p * (1 - p))
+
+/** Computes the cells of one step from the sigmoids of its gates, which are side by side. It also corrects the candidates to their tanh. */
+const fillCells =
+  (hidden: number) =>
+  ({ gates, before, cell }: Arrays<'gates' | 'before' | 'cell'>): void => {
+    for (let first = 0; first < cell.length; first += hidden) {
+      for (let at = first, gate = 4 * first; at < first + hidden; at++, gate++) {
+        const candidate = tanhBySigmoid(gates[gate + 2 * hidden]!)
+        gates[gate + 2 * hidden] = candidate
+        cell[at] = gates[gate + hidden]! * before[at]! + gates[gate]! * candidate
+      }
+    }
+  }
+
+/** Turns the sigmoids of the cells into the results of the step. */
+const gateResults =
+  (hidden: number) =>
+  ({ gates, result }: Arrays<'gates' | 'result'>): void => {
+    for (let first = 0; first < result.length; first += hidden) {
+      for (let at = first, gate = 4 * first + 3 * hidden; at < first + hidden; at++, gate++)
+        result[at] = gates[gate]! * tanhBySigmoid(result[at]!)
+    }
+  }
 
 /** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. Also computes dL/dstate. */
 export const lstmGradient: DnnRule<'lstmGradient'> = {
@@ -49,44 +70,64 @@ export const lstmGradient: DnnRule<'lstmGradient'> = {
     const [input, forget, candidate, output] = blocks.gatesIn(record.plainSlot(gates), 0, steps)
     const cells = blocks.at(record.plainSlot(value), steps, steps)
     const firstCell = blocks.at(blocks.initial(state, 2), 1)
+    const squashed = blocks.make(steps)
+    blocks.activate('sigmoid', cells, squashed)
 
-    // The factors for the cell and output gradients, computed for all steps at once.
-    const factors = [blocks.make(steps), blocks.make(steps), blocks.make(steps), blocks.make(steps)] as const
-    const [ofInput, ofForget, ofCandidate, ofOutput] = factors
-    const [squashed, intoCell] = [blocks.make(steps), blocks.make(steps)]
-    blocks.activate('tanh', cells, squashed)
-    blocks.activationGradient('sigmoid', input, candidate, ofInput)
-    blocks.activationGradient('sigmoid', blocks.at(forget, 0), firstCell, blocks.at(ofForget, 0))
-    if (steps > 1) {
-      const later = (slot: Slot): Slot => blocks.at(slot, 1, steps - 1)
-      blocks.activationGradient('sigmoid', later(forget), blocks.at(cells, 0, steps - 1), later(ofForget))
-    }
-    blocks.activationGradient('tanh', candidate, input, ofCandidate)
-    blocks.activationGradient('sigmoid', output, squashed, ofOutput)
-    blocks.activationGradient('tanh', squashed, output, intoCell)
-
-    const gradients = blocks.copy(record.plainSlot(upstream), blocks.make(2 * steps))
+    const given = record.plainSlot(upstream)
+    const ofHidden = blocks.copy(blocks.at(given, 0, steps), blocks.make(steps))
+    const carried = blocks.initial(undefined, 1)
     const sums = record.defineNew(node.id)
     const sumsOf = (t: number): Slot => blocks.at(sums, 4 * t, 4)
     const addProduct = blocks.backward(recurrent, 4, isMeasuredPacked(context) ?? false)
-    const own = blocks.make(4)
     for (let t = steps - 1; t >= 0; t--) {
-      const [ofHidden, ofCell] = [blocks.at(gradients, t), blocks.at(gradients, steps + t)]
-      if (t < steps - 1) {
-        addProduct(sumsOf(t + 1), ofHidden)
-        blocks.combine('mul', [blocks.at(gradients, steps + t + 1), blocks.at(forget, t + 1)], ofCell, true)
-      }
-      blocks.combine('mul', [ofHidden, blocks.at(intoCell, t)], ofCell, true)
-      for (const [gate, factor] of factors.entries()) {
-        blocks.combine('mul', [gate === 3 ? ofHidden : ofCell, blocks.at(factor, t)], blocks.at(own, gate))
-      }
-      blocks.arrange([1, 4], own, blocks.byStep(4), sumsOf(t), blocks.sideBySide(4))
+      const now = (slot: Slot): Slot => blocks.at(slot, t)
+      if (t < steps - 1) addProduct(sumsOf(t + 1), now(ofHidden))
+      blocks.loop(stepBack(hidden), {
+        input: now(input),
+        forget: now(forget),
+        candidate: now(candidate),
+        output: now(output),
+        before: t > 0 ? blocks.at(cells, t - 1) : firstCell,
+        squashed: now(squashed),
+        ofHidden: now(ofHidden),
+        ofCell: blocks.at(given, steps + t),
+        carried,
+        sums: sumsOf(t),
+      })
     }
     const [companion] = fusions.companionsOf.get(node.id) ?? []
     if (companion === undefined) return
     const ofState = record.defineNew(companion)
     record.clear(ofState)
     addProduct(sumsOf(0), blocks.at(ofState, 0))
-    blocks.combine('mul', [blocks.at(gradients, steps), blocks.at(forget, 0)], blocks.at(ofState, 1))
+    blocks.copy(carried, blocks.at(ofState, 1))
   },
 }
+
+type Gate = 'input' | 'forget' | 'candidate' | 'output'
+type BackArrays = Arrays<Gate | 'before' | 'squashed' | 'ofHidden' | 'ofCell' | 'carried' | 'sums'>
+
+/**
+ * Writes the gradients of the gates of one step side by side into `sums`. `carried` is the gradient that a cell gets from the next one.
+ * With oneDNN, this would take seven calls, each of which costs more than the loop of a narrow layer.
+ */
+const stepBack =
+  (hidden: number) =>
+  ({ input, forget, candidate, output, before, squashed, ofHidden, ofCell, carried, sums }: BackArrays): void => {
+    for (let first = 0; first < carried.length; first += hidden) {
+      for (let at = first, to = 4 * first; at < first + hidden; at++, to++) {
+        const i = input[at]!
+        const f = forget[at]!
+        const g = candidate[at]!
+        const o = output[at]!
+        const s = tanhBySigmoid(squashed[at]!)
+        const dh = ofHidden[at]!
+        const dc = ofCell[at]! + carried[at]! + dh * o * (1 - s * s)
+        sums[to] = dc * g * i * (1 - i)
+        sums[to + hidden] = dc * before[at]! * f * (1 - f)
+        sums[to + 2 * hidden] = dc * i * (1 - g * g)
+        sums[to + 3 * hidden] = dh * s * o * (1 - o)
+        carried[at] = dc * f
+      }
+    }
+  }
