@@ -111,6 +111,11 @@ export class Letters {
     this.#isNearlyAscii ??= some.length >= 4096 && others < some.length / 50
   }
 
+  /** Takes over the encoding that another reader of the same file has detected. */
+  adopt({ encoding }: Letters): void {
+    this.#found ??= encoding as 'utf-8' | 'windows-1252' | undefined
+  }
+
   /** @throws {DataError} if the bytes are in neither encoding, or in a different one than the earlier texts */
   decode(bytes: Uint8Array): string {
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8')

@@ -51,6 +51,8 @@ export class TextHead {
   readonly isWhole: boolean
   readonly #letters: Letters
   #parser: CellParser | undefined
+  /** The longest list of records so far for each syntax, and the limit that it was parsed with. */
+  readonly #parsed = new Map<string, { readonly limit: number; readonly records: readonly TextRecord[] }>()
 
   constructor(bytes: Uint8Array, isWhole: boolean, letters: Letters, parser?: CellParser) {
     this.#parser = parser
@@ -61,6 +63,15 @@ export class TextHead {
 
   /** Parses up to `limit` records from the first `mostBytes` bytes. A last record that may be incomplete is left out. */
   records(syntax: CellSyntax, limit: number, mostBytes = Number.POSITIVE_INFINITY): TextRecord[] {
+    const key = JSON.stringify([syntax.newline, syntax.delimiter, syntax.quote, syntax.point, mostBytes])
+    const known = this.#parsed.get(key)
+    if (known && known.limit >= limit) return known.records.slice(0, limit)
+    const records = this.#parse(syntax, limit, mostBytes)
+    this.#parsed.set(key, { limit, records })
+    return [...records]
+  }
+
+  #parse(syntax: CellSyntax, limit: number, mostBytes: number): TextRecord[] {
     this.#parser ??= new CellParser(this.bytes.length, syntax, new Uint8Array(0))
     const parser = this.#parser
     parser.restart(syntax)

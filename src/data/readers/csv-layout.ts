@@ -11,6 +11,7 @@ import { areValues, isUsualRow, withoutCopies } from './repeated-header.ts'
 import { isQueryResult, queryTypes, type SourceTypes } from './source-types.ts'
 import { areTypesKnown, type SelectingOptions } from './table-options.ts'
 import { startsWithUnits } from './unit-line.ts'
+import { remembered } from '../preprocessing/remembered.ts'
 import { upTo } from '../../base/up-to.ts'
 
 /** In order of preference, in case several delimiters fit equally well. */
@@ -22,6 +23,9 @@ const comparedRows = 200
 const sampledRecords = 1000
 /** Limits the sample, so that very wide tables are not read twice. */
 const sampledFields = { usual: 200_000, withKnownTypes: 50_000 } as const
+
+/** The delimiters that were found in a head, by the options that they depend on. */
+const delimitersOf = remembered((_head: TextHead) => new Map<string, string>())
 
 /** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undefined {
@@ -38,7 +42,10 @@ export function findLayout(head: TextHead, asked: CsvOptions): CsvLayout | undef
   const declared = /^"?sep=(.)"?[\r\n]/.exec(Buffer.from(bytes.subarray(0, 16)).toString('latin1'))?.[1]
   const given = options.delimiter === 'auto' ? undefined : options.delimiter
   const quote = isKnown ? '"' : quoteOf(head, given ?? declared)
-  const delimiter = given ?? declared ?? findDelimiter(head, newline, quote, headerRow)
+  const delimiter =
+    given ??
+    declared ??
+    delimitersOf(head).getOrInsertComputed(`${quote} ${headerRow}`, () => findDelimiter(head, newline, quote, headerRow))
   const syntax = { newline, delimiter, quote, point: '.' }
   const first = head.records(syntax, comparedRecords + headerRow).filter(({ line }) => line >= headerRow)
   if (headerRow > 0 && (first.length > 0 || head.isWhole) && (first[0]?.line !== headerRow || options.header === false)) {

@@ -3,7 +3,7 @@ import { mostRowBytes } from '../../base/files/limits.ts'
 import { CellParser } from '../../base/kernels/cells.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { noRows } from '../files/file-fault.ts'
-import { type Letters, textBytes } from '../files/text-bytes.ts'
+import { Letters, textBytes } from '../files/text-bytes.ts'
 import { TextHead } from './csv-cells.ts'
 import { findHeader } from './csv-header.ts'
 import { countTitles, findLayout, sampledRows, withSample } from './csv-layout.ts'
@@ -78,6 +78,26 @@ export interface PartStart extends Pick<CsvLayout, 'skipLines' | 'sample'> {
   readonly order?: readonly number[]
 }
 
+/** How long the last head stays in memory, in ms. */
+const keptMs = 2000
+let last: { readonly key: string; readonly head: TextHead; readonly letters: Letters } | undefined
+let forgetting: NodeJS.Timeout | undefined
+
+/** A command opens its file up to six times: for the names, the splits, the targets and the features. They share the parsed records. */
+function sharedHead({ head: bytes, isWhole }: TextFile, path: string, isEncodingKnown: boolean): NonNullable<typeof last> {
+  const key = JSON.stringify([path, isWhole, isEncodingKnown])
+  if (last?.key !== key || Buffer.compare(last.head.bytes, bytes) !== 0) {
+    const letters = new Letters(path, isEncodingKnown)
+    letters.sample(bytes)
+    last = { key, head: new TextHead(bytes, isWhole, letters), letters }
+  }
+  clearTimeout(forgetting)
+  forgetting = setTimeout(() => {
+    last = undefined
+  }, keptMs).unref()
+  return last
+}
+
 /** Detects the layout of CSV files from their beginnings. */
 export class CsvHeads {
   readonly #options: CsvOptions
@@ -138,7 +158,9 @@ export class CsvHeads {
   async #ownLayout(file: TextFile): Promise<CsvLayout | undefined> {
     this.#letters.sample(file.head)
     for (;;) {
-      const layout = findLayout(new TextHead(file.head, file.isWhole, this.#letters), this.#options)
+      const { head, letters } = sharedHead(file, this.#letters.path, this.#options.encoding !== undefined)
+      const layout = findLayout(head, this.#options)
+      this.#letters.adopt(letters)
       if (file.isWhole || file.head.length > mostRowBytes || (layout?.sample.length ?? 0) >= leastRows) return layout
       // The head grows, because a single record may be longer than the head.
       await file.takeHead(Math.min(4 * file.head.length, mostRowBytes) + 1, Number.POSITIVE_INFINITY)

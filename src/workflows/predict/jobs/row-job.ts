@@ -42,8 +42,8 @@ export interface JobOptions {
 
 /** By default, the driver predicts blocks alone for this time, and for one more second per `bytesPerSecond` that workers must load. */
 const [aloneMs, bytesPerSecond] = [1500, 2 ** 25]
-/** Threads that the user has chosen take about this long to load a model. A small table is predicted sooner. */
-const threadStartMs = 300
+/** Threads that the user has chosen take about this long to load the package and a model. A small table is predicted sooner. */
+const threadStartMs = 700
 /** A worker needs about this memory, and that of several copies of its model. */
 const [workerBytes, modelCopies] = [2 ** 28, 5]
 
@@ -154,12 +154,16 @@ export class RowJob implements AsyncDisposable {
     const { signal } = this.#options
     const items = await this.#withDecodedFiles(blocks)
     const handle = await task.start({ ...input, ...this.#modelFor(callingThread) })
-    let deadline: number | undefined
+    // Only the time of the model counts, because the driver would still read all rows.
+    let leftMs = this.#aloneMs()
     for await (const item of items) {
-      deadline ??= performance.now() + this.#aloneMs()
-      const workers = performance.now() < deadline ? callingThread : await this.#start()
-      if (workers === callingThread) yield (await handle(item)).value!
-      else {
+      const workers = leftMs > 0 ? callingThread : await this.#start()
+      if (workers === callingThread) {
+        const started = performance.now()
+        const { value } = await handle(item)
+        leftMs -= performance.now() - started
+        yield value!
+      } else {
         // The first worker uses the same GPU as the driver.
         if (this.device === 'gpu' && this.opened.kind === 'network') await this.opened.model.close()
         for await (const { value } of workers.run(task, { ...input, ...this.#modelFor(workers) }, this.#sent(item, items), { signal }))
