@@ -115,10 +115,15 @@ export function valuesIn(table: Table): F64 {
 function readerOf(table: Table): (start: number, end: number, into: NumericArray) => void {
   const width = table.columns.length
   return (start, end, into) => {
-    for (const part of cutRange({ start, end }, table.blockRows ?? table.rows))
-      for (let column = 0; column < width; column++) {
-        const some = table.read(column, part.start, part.end)
-        for (let i = 0, at = (part.start - start) * width + column; i < some.length; i++, at += width) into[at] = some[i]
-      }
+    for (const part of cutRange({ start, end }, table.blockRows ?? table.rows)) {
+      const offset = (part.start - start) * width
+      const stored = table.readRows?.(part.start, part.end)
+      if (stored?.width === width && !stored.starts) into.set(stored.matrix, offset)
+      else
+        for (let column = 0; column < width; column++) {
+          const some = table.read(column, part.start, part.end)
+          for (let i = 0, at = offset + column; i < some.length; i++, at += width) into[at] = some[i]
+        }
+    }
   }
 }

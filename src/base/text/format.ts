@@ -15,6 +15,9 @@ function notFinite(value: Maybe): string {
 /** A rounded number with commas, such as `1,200`. It avoids `toLocaleString`, whose first call takes about 20 ms. */
 export const grouped = (value: number): string => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',')
 
+/** A count of rows, which may be weighted. Whole ones avoid `Intl`, whose first use takes 20 ms. */
+export const countText = (count: number): string => (Number.isInteger(count) ? grouped(count) : count.toLocaleString('en'))
+
 /** A measurement with `digits` significant digits: `0.0124`, `26.0`. Larger numbers are whole (`1,520`), and extreme ones get an exponent. */
 export function formatNumber(value: Maybe, digits = 3): string {
   if (!isFiniteNumber(value)) return notFinite(value)

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { sumOf } from '../../base/sums.ts'
+import { countText, grouped } from '../../base/text/format.ts'
 import { padText, shortened, textWidth } from '../../base/text/text-width.ts'
 import { warningScope } from '../../base/warn.ts'
 import { checkOptions } from './options.ts'
@@ -97,7 +98,7 @@ export function classesReport(truth: Truth, predictions: ArrayLike<Label>, optio
 }
 
 function matrixLines(matrix: readonly (readonly number[])[], names: readonly string[], heads: readonly string[]): string[] {
-  const cells = [heads, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
+  const cells = [heads, ...matrix.map((row) => row.map(countText))]
   const widths = heads.map((_, column) => Math.max(...cells.map((row) => textWidth(row[column]))))
   const margin = Math.max('true ↓'.length, ...names.map(textWidth))
   const lines = cells.map((row, at) =>
@@ -119,7 +120,6 @@ export function valuesReport(r2: number, rootMeanSquared: number, meanAbsolute: 
     ['mean absolute error', meanAbsolute, ''],
   ] as const
   // `toPrecision` would print 263,328 as 2.633e+5.
-  const shown = (value: number): string =>
-    Math.abs(value) >= 9999.5 && Math.abs(value) < 1e9 ? Math.round(value).toLocaleString('en') : value.toPrecision(4)
+  const shown = (value: number): string => (Math.abs(value) >= 9999.5 && Math.abs(value) < 1e9 ? grouped(value) : value.toPrecision(4))
   return lines.map(([name, value, means]) => `${name.padEnd(25)}${shown(value).padStart(10)}  ${means}`.trimEnd()).join('\n') + '\n'
 }

@@ -19,8 +19,13 @@ export const isHiddenMark = (word: unknown): boolean => typeof word === 'string'
 
 /** Rounds a number to one or two digits of the span of its column, so that it is no row's exact value. */
 export function coarse(value: number, span: number, round = Math.round): number {
-  const step = 10 ** Math.floor(Math.log10(span / 10))
-  return step > 0 && Number.isFinite(step) ? Number((round(value / step) * step).toPrecision(15)) : value
+  const exponent = Math.floor(Math.log10(span / 10))
+  const step = 10 ** exponent
+  if (!(step > 0 && Number.isFinite(step))) return value
+  const steps = round(value / step) + 0
+  // Powers of ten are exact up to 10²², so the result then has no stray digits, and needs no slow detour through a text.
+  if (Math.abs(exponent) > 22 || Math.abs(steps) >= 1e15) return Number((steps * step).toPrecision(15))
+  return exponent < 0 ? steps / 10 ** -exponent : steps * step
 }
 
 /** Rounds the ends of a range outwards. */
@@ -37,10 +42,9 @@ export interface Blurrer {
   number(value: number): number
 }
 
-/** @param table - Rows in memory */
-export function blurrerOf(table: Table, at: number): Blurrer {
+/** @param table - Rows in memory @param sorted - The finite values of the column, if the caller has sorted them already */
+export function blurrerOf(table: Table, at: number, sorted = sortedFinite(table.read(at, 0, table.rows))): Blurrer {
   const { words } = table.columns[at]
-  const sorted = sortedFinite(table.read(at, 0, table.rows))
   const personal = personalValues(table, [at]).get(at)!
   const isShared = (value: number, first = countBelow(sorted, value)): boolean =>
     sorted[first + fewestShown - 1] === value && !personal.has(words?.[value] ?? value)

@@ -1,4 +1,4 @@
-import { formatPercent } from '../../base/text/format.ts'
+import { countText, formatPercent } from '../../base/text/format.ts'
 import { html } from '../../base/text/html.ts'
 import { confusionMatrix as count, type ConfusionOptions } from '../../data/metrics/classification.ts'
 import { type Label, pairsOf, type Truth } from '../../data/metrics/labels.ts'
@@ -27,7 +27,7 @@ export function titledMatrix(title: string, truth: Truth, answers: ArrayLike<Lab
   const shares = count(truth, answers, { ...options, labels, normalize: 'true' })
   const names = labels.map((label) => shortened(String(label), 24))
   const margin = roomFor(names)
-  const shown = (value: number): string => (options.normalize ? formatPercent(value, 0) : value.toLocaleString('en'))
+  const shown = (value: number): string => (options.normalize ? formatPercent(value, 0) : countText(value))
   const isSmall = labels.length > fewClasses
   const digits = counts.reduce((most, row) => row.reduce((own, value) => Math.max(own, shown(value).length), most), 0)
   // A few classes get cells that fill a narrow chart.

@@ -7,6 +7,7 @@ import { type ColumnInfo, type Table, tableOf } from '../../data/preprocessing/t
 import { datasetOf, layoutOf } from './aligned-rows.ts'
 import type { Background } from './rare-rows.ts'
 import { countBelow } from '../../base/count-below.ts'
+import { EqualRows } from '../trust/equal-rows.ts'
 import { dot, sumOf } from '../../base/sums.ts'
 import { columnKinds } from '../../data/preprocessing/column-kinds.ts'
 import { ownedTable, personalWords } from '../../data/preprocessing/persons.ts'
@@ -29,15 +30,14 @@ export function recombined(pool: Dataset, count: number): Dataset {
   const mixed = Math.min(table.rows, mostMixed)
   const mixtures = upTo(count).map(() => Float64Array.from({ length: mixed }, () => random.normal()))
   const values = new Float64Array(count * width)
+  const scores = new Float64Array(count)
   for (let at = 0; at < width; at++) {
     const column = table.read(at, 0, table.rows)
     const sorted = column.toSorted()
     const centred = centredRanks(column, sorted, mixed)
-    const scores = mixtures.map((weights) => dot(weights, centred))
-    for (const [rank, row] of upTo(count)
-      .sort((a, b) => scores[a] - scores[b])
-      .entries())
-      values[row * width + at] = sorted[Math.floor(((rank + 0.5) * table.rows) / count)]
+    for (let row = 0; row < count; row++) scores[row] = dot(mixtures[row], centred)
+    const { order } = new EqualRows(scores)
+    for (let rank = 0; rank < count; rank++) values[order[rank] * width + at] = sorted[Math.floor(((rank + 0.5) * table.rows) / count)]
   }
   return datasetOf(layoutOf(pool), values)
 }
@@ -95,12 +95,13 @@ class ColumnCoder {
 
   valuesOf({ columns, rows, read }: Table): number[] {
     const { words } = columns[this.#at]
-    return Array.from(read(this.#at, 0, rows), (value) => {
+    const coded = read(this.#at, 0, rows).map((value) => {
       if (!this.#blurrer || Number.isNaN(value)) return Number.NaN
       if (!words) return this.#blurrer.number(value)
       const text = this.#madeUp?.(words[value]) ?? (this.#blurrer.shows(words[value]) ? words[value] : otherWord)
       return this.codes.getOrInsert(text, this.codes.size)
     })
+    return [...coded]
   }
 }
 

@@ -39,9 +39,12 @@ export const findRareRows: SplitTask<{ readonly usual: readonly UsualValues[]; r
       const numbers = evenRows(rows.rows, quotaOf(split, share))
       if (numbers.length === 0) return usual.map(() => numbers)
       const table = tableOf(share === 1 ? rows : evenSample(rows, numbers.length))
+      const buffer = new Float64Array(table.rows)
       return usual.map((own, at) => {
-        const values = table.read(at, 0, table.rows)
-        return numbers.filter((_, row) => isRare(own, values[row])).map((row) => first + row)
+        const values = table.read(at, 0, table.rows, buffer)
+        const found: number[] = []
+        for (let row = 0; row < values.length; row++) if (isRare(own, values[row])) found.push(first + numbers[row])
+        return Int32Array.from(found)
       })
     },
 }

@@ -97,9 +97,13 @@ function realAndShuffled(rows: Dataset, columns: readonly number[]): RowKeys {
   const { values } = rows.features
   const width = widthOf(rows)
   const shuffled = values.slice()
-  for (const column of columns) {
-    const order = permutation(1, shuffleStream, rows.rows, column)
-    for (let row = 0; row < order.length; row++) shuffled[row * width + column] = values[order[row] * width + column]
+  // Each column takes the same random order from another start, because an order for each would cost more than the whole check.
+  const order = permutation(1, shuffleStream, rows.rows)
+  const starts = permutation(1, shuffleStream, rows.rows, 1)
+  for (const [at, column] of columns.entries()) {
+    const start = starts[at % starts.length]
+    for (let row = 0; row < order.length; row++)
+      shuffled[row * width + column] = values[order[(start + row) % order.length] * width + column]
   }
   const ofFeatures = Int32Array.of(...hashRows(values, width, columns), ...hashRows(shuffled, width, columns))
   return { ofFeatures, ofWholeRows: ofFeatures.map((hash, at) => withTarget(hash, rows, at % rows.rows)) }

@@ -1,4 +1,5 @@
 /** Finds values that a wide gap separates from the others of their column, such as −999 or 9999-12-31. A long tail has no such gap. */
+import { concatenate } from '../../base/memory/concatenate.ts'
 import { sortedFinite } from '../../base/sorted-finite.ts'
 import { listed } from '../../base/text/fault-text.ts'
 import { counted } from '../../base/text/format.ts'
@@ -70,8 +71,9 @@ function suspectFeatures(data: Dataset): Suspect[] {
   if (columns.length === 0) return []
   const [kinds, ranges] = [columnKinds(tableOf(data)), columnRanges(data)]
   return columns.flatMap((column) => {
-    const range = ['number', 'date'].includes(kinds[column.at].kind) && usualRange(column)
-    return !range || ranges[column.at].every((limit) => isNear(column, range, limit)) ? [] : { column, place: column.at, range }
+    const areNear = (range: Range): boolean => ranges[column.at].every((limit) => isNear(column, range, limit))
+    const range = ['number', 'date'].includes(kinds[column.at].kind) && usualRange(column, areNear)
+    return !range || areNear(range) ? [] : { column, place: column.at, range }
   })
 }
 
@@ -91,14 +93,15 @@ const endsOf = (bands: readonly Band[]): Float64Array => Float64Array.from(bands
 const isNear = (column: SampledColumn, range: Range, value: number): boolean =>
   distance(range, value) <= Math.max(nearDistance(column), farWidths * (range[1] - range[0]))
 
-/** The range of the sample without its extreme values. */
-function usualRange(column: SampledColumn): Range | undefined {
+/** The range of the sample without its extreme values. @param suffices - Whether the middle of the values is all that the caller needs */
+function usualRange(column: SampledColumn, suffices = (_middle: Range): boolean => false): Range | undefined {
   const sorted = sortedFinite(column.values)
   const median = sorted[sorted.length >> 1]
-  const others = sorted.filter((value) => value !== median)
+  const others = concatenate(Float64Array, [sorted.subarray(0, sorted.indexOf(median)), sorted.subarray(sorted.lastIndexOf(median) + 1)])
   if (others.length < fewestValues) return undefined
   const tail = Math.floor(tailShare * others.length)
-  return widened(column, [Math.min(median, others[tail]), Math.max(median, others[others.length - 1 - tail])], others)
+  const middle: Range = [Math.min(median, others[tail]), Math.max(median, others[others.length - 1 - tail])]
+  return suffices(middle) ? middle : widened(column, middle, others)
 }
 
 /** Adds values to both ends of a range, until the next ones are far from it. */

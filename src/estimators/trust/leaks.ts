@@ -6,6 +6,7 @@ import { shellWord } from '../../base/text/shell-word.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { datePairs } from '../../data/dates/date-parts.ts'
 import type { Column } from '../../data/preprocessing/table.ts'
+import { EqualRows } from './equal-rows.ts'
 import type { SampledColumn } from './sample.ts'
 import { timeDirection } from './time-order.ts'
 import type { Warning } from './warning.ts'
@@ -57,7 +58,9 @@ function classErrors(target: ArrayLike<number>, classes: number): Errors {
 function valueErrors(target: ArrayLike<number>): Errors {
   const ranks = new Float64Array(target.length)
   let below = 0
-  for (const rows of equalRows(Float64Array.from(target))) {
+  const groups = new EqualRows(Float64Array.from(target))
+  for (let at = 0; at < groups.length; at++) {
+    const rows = groups.rowsOf(at)
     for (const row of rows) ranks[row] = (below + rows.length / 2) / target.length - 0.5
     below += rows.length
   }
@@ -74,19 +77,6 @@ function valueErrors(target: ArrayLike<number>): Errors {
 }
 
 const rowNumbers = (rows: number): Int32Array => new Int32Array(rows).map((_, row) => row)
-
-/** Groups the rows by their value, in ascending order. The rows with a missing value come last, as one group. */
-function equalRows(values: Float64Array): Int32Array[] {
-  const keys = values.map((value) => (Number.isNaN(value) ? Number.POSITIVE_INFINITY : value))
-  const order = rowNumbers(values.length).sort((a, b) => keys[a] - keys[b] || 0)
-  const groups: Int32Array[] = []
-  for (let start = 0, end = 1; start < order.length; end++) {
-    if (end < order.length && keys[order[end]] === keys[order[start]]) continue
-    groups.push(order.subarray(start, end))
-    start = end
-  }
-  return groups
-}
 
 /** How well a column predicts the target. The measures of several tables can be added. */
 export interface LeakMeasure {
@@ -116,12 +106,12 @@ export const predictsTarget = ({ rows, error, baseline }: LeakMeasure, data: Tar
   rows >= fewest.rows && isSmall(error, baseline, data)
 
 function judgeColumn({ values, words }: Column, errors: Errors, data: Target): { error: number; areGroups: boolean } {
-  const groups = equalRows(values)
+  const groups = new EqualRows(values)
   const fromNeighbours = (at: number): number =>
-    errors.between(groups[at][0], (groups[at - 1] ?? groups[at + 1]).at(-1)!, (groups[at + 1] ?? groups[at - 1])[0])
-  const total = (errorOf: (at: number) => number): number => groups.reduce((sum, _, at) => sum + errorOf(at), 0)
-  const alone = (at: number): number => errors.alone(groups[at][0])
-  const error = total((at) => (groups[at].length > 1 ? errors.within(groups[at]) : words ? alone(at) : fromNeighbours(at)))
+    errors.between(groups.firstOf(at), groups.lastOf(at > 0 ? at - 1 : at + 1), groups.firstOf(at + 1 < groups.length ? at + 1 : at - 1))
+  const total = (errorOf: (at: number) => number): number => groups.sum(errorOf)
+  const alone = (at: number): number => errors.alone(groups.firstOf(at))
+  const error = total((at) => (groups.sizeOf(at) > 1 ? errors.within(groups.rowsOf(at)) : words ? alone(at) : fromNeighbours(at)))
   if (!isSmall(error, errors.baseline, data))
     return { error: words ? Math.min(error, errorOfGaps(values, errors)) : error, areGroups: false }
   if (groups.length < fewestGroups) return { error, areGroups: false }
@@ -133,8 +123,8 @@ function judgeColumn({ values, words }: Column, errors: Errors, data: Target): {
 
 /** A text that only some rows have, such as the reason for a cancellation, can give the target away although no value repeats. */
 function errorOfGaps(codes: Float64Array, errors: Errors): number {
-  const groups = equalRows(codes.map((code) => Number(Number.isNaN(code))))
-  return groups.reduce((sum, rows) => sum + (rows.length > 1 ? errors.within(rows) : errors.alone(rows[0])), 0)
+  const groups = new EqualRows(codes.map((code) => Number(Number.isNaN(code))))
+  return groups.sum((at) => (groups.sizeOf(at) > 1 ? errors.within(groups.rowsOf(at)) : errors.alone(groups.firstOf(at))))
 }
 
 /** Measures each column, and then the times between dates, which automatic preprocessing adds. */

@@ -105,14 +105,19 @@ export function profileOf(data: Dataset, unused: ReadonlySet<string> = new Set()
     ...namesOf(data),
     rows: columns[0]?.values.length ?? 0,
     columns: compared.map((column) => {
-      const blurrer = blurrerOf(table!, column.at)
-      return column.words ? ofWords(column, column.words, blurrer) : ofNumbers(column, ranges[column.at], blurrer)
+      const sorted = sortedFinite(column.values)
+      const blurrer = blurrerOf(table!, column.at, sorted)
+      return column.words ? ofWords(column, column.words, blurrer) : ofNumbers(column, sorted, ranges[column.at], blurrer)
     }),
   }
 }
 
-function ofNumbers({ values, key: _, ...column }: SampledColumn, range: readonly [number, number], { number }: Blurrer): ColumnProfile {
-  const sorted = sortedFinite(values)
+function ofNumbers(
+  { values, key: _, ...column }: SampledColumn,
+  sorted: Float64Array,
+  range: readonly [number, number],
+  { number }: Blurrer,
+): ColumnProfile {
   const deciles = Array.from({ length: numberBins - 1 }, (_unused, at) => sorted[Math.floor(((at + 1) * sorted.length) / numberBins)])
   // The edges lie slightly above the values, so that a value stays in its bin if it is read with another precision.
   const edges =
@@ -135,8 +140,8 @@ function ofWords({ values, key: _, ...column }: SampledColumn, all: readonly str
 
 function sharesOf(bins: Pick<ColumnProfile, 'words' | 'edges'>, values: Float64Array): number[] {
   const counts = Array<number>((bins.words ?? bins.edges!).length + 2).fill(0)
-  for (const value of values) counts[binOf(bins, value)]++
-  return counts.map((count) => Number((count / values.length).toFixed(4)))
+  for (let row = 0; row < values.length; row++) counts[binOf(bins, values[row])]++
+  return counts.map((count) => Math.round((1e4 * count) / values.length) / 1e4)
 }
 
 /** Writes a profile to a run folder. */
