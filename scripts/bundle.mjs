@@ -49,6 +49,7 @@ const inner = [
   'base/kernels/load.js',
   'base/kernels/update-threads.js',
   'fabric/launchers/blocking-question.js',
+  'data/files/file-refs.js',
   'systems/recommendation/parts/factors.js',
   'systems/svm/parts/kernel-machine.js',
   'systems/trees/parts/boosted-trees.js',

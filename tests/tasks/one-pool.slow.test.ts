@@ -127,9 +127,11 @@ describe.each([
     await using _workers = startWorkers(spread)
     const rows = await read()
     const expected = await fitted(rows)
+    warned.mockClear()
     const again = await fitted(rows, { restarts: 1, faults: [{ rank: 1, kind: 'crash', afterOperations: 8 }] })
     expect(again.toBytes()).toEqual(expected.toBytes())
     expect(await again.score(rows)).toBe(await expected.score(rows))
+    expect(warned.mock.calls.filter(([text]) => /take over/.test(String(text)))).toEqual([])
   })
 
   it.runIf(hasProcesses)('a process that is killed between two fits costs no result', async () => {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
+import { fileRef } from '../../dist/data/files/file-refs.js'
 import { take } from '../../dist/data/index.js'
 import { freeSplits, keepSplits } from '../../dist/data/splits/keep-splits.js'
 import { keptTensor } from '../../dist/data/splits/kept-tensor.js'
@@ -12,7 +13,7 @@ import type { TaskWorkers } from '../../dist/data/splits/task.js'
 import type { Dataset } from '../../dist/index.js'
 import { startWorkers } from '../../dist/run/launch/start-workers.js'
 
-const { double, numbers, firstRow } = await import(new URL('./tasks.mjs', import.meta.url).href)
+const { double, firstBytes, numbers, firstRow } = await import(new URL('./tasks.mjs', import.meta.url).href)
 const folder = mkdtempSync(join(tmpdir(), 'tutti-tasks-'))
 const [source, once] = [join(folder, 'source'), join(folder, 'once')]
 const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
@@ -49,6 +50,16 @@ describe.each(['threads', 'mpi'] as const)('task workers on %s', (fabric) => {
     await expect(collect()).rejects.toThrow('no number')
     expect(results).toEqual([2, 4, 6, 8, 10, 12, 14, 16])
     expect(() => [...start().runBlocking({ ...double, module: 'node:fs' }, undefined, [1])]).toThrow("unknown task 'double'")
+  })
+
+  it('give each answer of the driver to its question, also if the item has ended before', async () => {
+    const [first, second] = ['left', 'used'].map((text) => {
+      writeFileSync(join(folder, text), text)
+      return fileRef(join(folder, text))
+    })
+    const workers = start()
+    const ask = (ref: unknown, waits: boolean) => [...workers.runBlocking(firstBytes, undefined, [{ ref, waits }], { places: 'blocks' })]
+    expect([...ask(first, false), ...ask(second, true)]).toEqual(['', 'used'])
   })
 
   it('send only the rows of a sample', async () => {

@@ -1,6 +1,7 @@
 // Tasks for the tests of this folder.
 import { readFileSync, rmSync } from 'node:fs'
 import { threadId } from 'node:worker_threads'
+import { bytesFromDriver } from '../../dist/data/files/file-refs.js'
 import { askBlocking } from '../../dist/fabric/launchers/blocking-question.js'
 
 const task = (name, start) => ({ module: import.meta.url, name, start })
@@ -31,6 +32,12 @@ export const pause = task('pause', () => (ms) => Atomics.wait(new Int32Array(new
 
 const here = () => ({ pid: process.pid, threadId })
 export const whereabouts = task('whereabouts', () => here)
+
+/** Asks the driver for the first bytes of a file. Unless it `waits`, the item ends before the answer arrives. */
+export const firstBytes = task('firstBytes', () => async ({ ref, waits }) => {
+  const asked = bytesFromDriver(ref, 0, 4)
+  return waits ? Buffer.from(await asked).toString() : ''
+})
 
 /** Fills the heap of its thread. */
 export const hoard = task('hoard', () => () => {

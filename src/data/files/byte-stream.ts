@@ -171,6 +171,8 @@ async function* rawChunks(
     return { byte, bytes: chunk.subarray(0, bytesRead) }
   }
   let ahead: Promise<Piece> | undefined
+  // A worker may be fetching these bytes from the driver, which it can do only during its item.
+  await using _ = { [Symbol.asyncDispose]: async () => void (await ahead?.catch(() => undefined)) }
   for (let turn = 0; ; turn = 1 - turn) {
     throwIfAborted(context.signal, `data: reading ${name}`)
     let piece = await ahead

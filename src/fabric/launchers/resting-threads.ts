@@ -22,6 +22,8 @@ const resting = new Map<Worker, NodeJS.Timeout>()
 const reserved = new Set<readonly Worker[]>()
 /** The threads that have the rows of tasks, or have started MPI. They do not expire, and only runs that leave their threads get them. */
 const kept = new Set<Worker>()
+/** The busy threads that a run waits for, with the functions that hand them over. */
+const claims = new Map<Worker, () => void>()
 /** The environment variables that each thread started with. A thread keeps its own copy. */
 const settings = new WeakMap<Worker, string>()
 
@@ -60,6 +62,13 @@ export function takeThread(worker: Worker): boolean {
   worker.off('error', forget).off('exit', forget)
   return true
 }
+
+/** Like {@link takeThread}, but it waits until the thread has finished its current tasks. */
+export async function claimThread(worker: Worker): Promise<void> {
+  if (!takeThread(worker)) await new Promise<void>((resolve) => claims.set(worker, resolve))
+}
+
+export const isClaimed = (worker: Worker): boolean => claims.has(worker)
 
 /**
  * Starts idle threads for a run that is still being planned, so that they load the package meanwhile. Disposing waits until they have
@@ -117,6 +126,8 @@ function newThread(): Worker {
  * @returns false if enough threads are kept already
  */
 export function restThread(worker: Worker, seen: readonly (Segment | undefined)[]): boolean {
+  claims.get(worker)?.()
+  if (claims.delete(worker)) return true
   if (resting.size >= mostResting() && !kept.has(worker)) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)

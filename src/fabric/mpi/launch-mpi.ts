@@ -67,7 +67,8 @@ async function lend<Result>(lender: Lender, options: LaunchOptions<unknown>): Pr
   if (borrowed?.error === undefined) return own
   // All processes end after a failed run, and only that run knows the cause.
   const { error: _error, loss: _loss, ...rest } = own
-  return borrowed.loss ? { ...rest, error: borrowed.error, loss: borrowed.loss } : rest
+  const { error, loss } = borrowed
+  return loss ? { ...rest, loss, error: { ...error, details: { ...error.details, inRun: true } } } : rest
 }
 
 function borrow<Result>(lender: Lender, run: Run<Result>, options: LaunchOptions<unknown>): Promise<LaunchResult<Result>> {

@@ -2,7 +2,6 @@
  * The entry point of every process that mpirun starts: `node process-entry.js --module <URL>`. The first process gets the job over its
  * lifeline and broadcasts it. The rank module is taken from the command line only, and its URL may be relative to the package.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { packageUrl } from '../../base/files/package-url.ts'
 import { koffi } from '../../base/memory/koffi.ts'
@@ -10,7 +9,7 @@ import { collectGarbage } from '../../base/memory/collect-garbage.ts'
 import { giveBackMemory } from '../../base/memory/machine.ts'
 import type { ToThread } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
-import { keepThread, restThread, takeThread } from '../launchers/resting-threads.ts'
+import { claimThread, keepThread, restThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
 import { openJob } from './job-frame.ts'
 import { endDaemon } from './leftovers.ts'
@@ -21,7 +20,6 @@ import { shieldProcess, suspendAborts } from './shield.ts'
 
 /** Time for the daemon to forward the last line of a process that cannot reach the driver, in ms. */
 const forwardMs = 500
-const pollMs = 2
 
 const at = process.argv.indexOf('--module')
 const named = process.argv[at + 1]
@@ -80,7 +78,8 @@ for (;;) {
   next = nextJob()
   // The module loads while MPI starts. If it fails, the run reports the error later.
   import(moduleUrl).catch(() => {})
-  await takeLeader()
+  if (leader.threadId === -1) abandonStart('the first thread of a process has ended before its run')
+  await claimThread(leader)
   await runJob(moduleUrl, isFirst ? job : undefined)
   if (!workerData.stays) process.exit(0)
   restThread(leader, [])
@@ -94,14 +93,6 @@ function dropRun(): void {
   giveBackMemory()
   collectGarbage('all')
   leader.postMessage({ type: 'tidy' } satisfies ToThread)
-}
-
-/** Waits until the thread has finished its current tasks. */
-async function takeLeader(): Promise<void> {
-  while (!takeThread(leader)) {
-    if (leader.threadId === -1) abandonStart('the first thread of a process has ended before its run')
-    await sleep(pollMs)
-  }
 }
 
 function nextJob(): Promise<Uint8Array> {

@@ -26,7 +26,7 @@ export function hostRooms(spread: Spread, job: Job): HostRoom[] {
   const measured = features && freeOnHosts(features)
   const driverBytes = process.memoryUsage.rss()
   const taskBytes = taskWorkerBytes() / spread.processes
-  const hasProcesses = hasTaskProcesses(spread.workers) && Object.keys(userFilesOf(job)).length === 0
+  const hasProcesses = hasTaskProcesses(spread) && Object.keys(userFilesOf(job)).length === 0
   const freeHere = (neededBytes: number): number => memoryFor(neededBytes).freeBytes
   const names = shares.map(({ name }) => name)
   const checked = names.length > 0 ? knownHosts(names, access)?.hosts : undefined

@@ -17,7 +17,7 @@ import { Call, type CallLimits } from '../tasks/call.ts'
 import type { Settings } from '../tasks/messages.ts'
 import { awaitedResults, blockingResults } from '../tasks/run-call.ts'
 import { Scheduler } from '../tasks/scheduler.ts'
-import { givenWorkers, memoryOf, spreadOf, warnOfUnusedAccess } from './spread.ts'
+import { givenWorkers, memoryOf, type Spread, spreadOf, warnOfUnusedAccess } from './spread.ts'
 import { accessOf } from '../../fabric/hosts/host-access.ts'
 import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 import { hasOnlyHosts, fabricOf } from '../../fabric/host-choice.ts'
@@ -66,18 +66,24 @@ export function limitWorkers(workers: TaskWorkers, limits: Partial<CallLimits>):
 /** The way to start a run on the idle processes of task workers, if some fit it. The variables of a user's file must not stay in them. */
 export function launcherOnWorkers(options: LaunchOptions<unknown>): Launch | undefined {
   if (!usesMpi(options.fabric) || !options.keepThreads) return undefined
-  const world = worldSettings(options)
-  return [...bySettings.values()].flatMap(({ scheduler }) => scheduler.launcherFor(world) ?? [])[0]
+  return launcherFor(worldSettings(options))
+}
+
+const launcherFor = (world: string): Launch | undefined =>
+  [...bySettings.values()].flatMap(({ scheduler }) => scheduler.launcherFor(world) ?? [])[0]
+
+/** Whether a run with this spread and with restarts would find its processes among those that keep splits. */
+export function hasTaskProcesses({ fabric, workers, threadsPerProcess, hosts, access }: Spread): boolean {
+  if (fabric !== 'mpi' && fabric !== 'hybrid') return false
+  const place = { fabric, workers, threadsPerProcess, ...access, ...(hosts.length > 0 && { hosts }) }
+  const module = new URL('./rank-module.js', import.meta.url)
+  return taskWorkerBytes() > 0 && launcherFor(worldSettings({ ...place, module, job: undefined, survives: true })) !== undefined
 }
 
 const withRows = (): Scheduler[] => [...bySettings.values()].flatMap(({ scheduler }) => (scheduler.holdsRows ? scheduler : []))
 
 /** The memory of the processes that keep splits, on all hosts together. They stay during a run. */
 export const taskWorkerBytes = (): number => sumOf(withRows().map(({ memoryBytes }) => memoryBytes))
-
-/** Whether processes with so many workers keep splits. */
-export const hasTaskProcesses = (workers: number): boolean =>
-  withRows().some(({ count, memoryBytes }) => count === workers && memoryBytes > 0)
 
 /** Whether the job has lost task workers, so that some of its hosts may be down. */
 export const hasLostTaskWorkers = ({ hosts }: SpreadOptions): boolean => withRows().some((scheduler) => scheduler.hadLossOn(hosts))

@@ -197,7 +197,8 @@ export class Scheduler {
       void this.stop({ ...loss, message: `${loss.message}; the job has reached its limit of ${counted(restarts, 'restart')}` })
       return
     }
-    if (loss) warn(`${loss.message}; other workers take over its rows`)
+    // A run reports its own losses.
+    if (loss && !loss.details['inRun']) warn(`${loss.message}; other workers take over its rows`)
     this.#crew?.start()
   }
 

@@ -7,9 +7,11 @@
  */
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
 import type { ToThread } from '../../fabric/launchers/messages.ts'
-import { keepThread, releaseThread, restThread, takeThread } from '../../fabric/launchers/resting-threads.ts'
+import { isClaimed, keepThread, releaseThread, restThread, takeThread } from '../../fabric/launchers/resting-threads.ts'
 import type { FromWorker, ToWorker, WorkerSpec } from './messages.ts'
 import type { Ports } from './ports.ts'
+
+type Items = Extract<ToWorker, { type: 'items' }>
 
 /** One of the threads of a seat. */
 interface Sitter {
@@ -39,6 +41,10 @@ export class Seat {
   /** The thread that has items. */
   #busy: Sitter | undefined
   #numBunches = 0
+  /** The items that wait until the busy thread has gone to a run. */
+  readonly #waiting: Items[] = []
+  /** The thread of each open question. An answer may arrive after the last item. */
+  readonly #askers: Sitter[] = []
   #isClosed = false
 
   /** @param thread - A thread from `keepThread` (default: any other) */
@@ -58,17 +64,12 @@ export class Seat {
       case 'begin':
         this.#begins.set(message.call, message)
         return
-      case 'items': {
-        this.#busy ??= this.#take()
-        const { port, calls } = this.#busy
-        if (!calls.has(message.call)) port.postMessage(this.#begins.get(message.call))
-        calls.add(message.call)
-        this.#numBunches++
-        port.postMessage(message)
+      case 'items':
+        if (this.#busy && isClaimed(this.#busy.thread)) this.#waiting.push(message)
+        else this.#give(message)
         return
-      }
       case 'answer':
-        this.#busy?.port.postMessage(message)
+        this.#askers.shift()?.port.postMessage(message)
         return
       case 'end':
         this.#begins.delete(message.call)
@@ -93,6 +94,18 @@ export class Seat {
   /** Lets the program end although a thread has not left. */
   abandon(): void {
     for (const { thread } of this.#sitters) thread.unref()
+  }
+
+  #give(items: Items): void {
+    this.#busy ??= this.#take()
+    const { port, calls } = this.#busy
+    const begin = this.#begins.get(items.call)
+    if (begin && !calls.has(items.call)) {
+      calls.add(items.call)
+      port.postMessage(begin)
+    }
+    this.#numBunches++
+    port.postMessage(items)
   }
 
   #take(): Sitter {
@@ -129,7 +142,9 @@ export class Seat {
     if (message.type === 'results' && --this.#numBunches === 0) {
       this.#busy = undefined
       restThread(sitter.thread, [])
+      for (const items of this.#waiting.splice(0)) this.#give(items)
     }
+    if (message.type === 'question') this.#askers.push(sitter)
     this.#listener.receive(message)
   }
 

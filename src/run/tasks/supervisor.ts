@@ -64,10 +64,11 @@ export class Supervisor implements Crew {
     }
   }
 
+  /** If a run has borrowed the processes, they end after it. The caller does not wait for that, because the run may be another's. */
   async close(): Promise<void> {
     this.#tell({ type: 'stop' })
     this.#thread.ref()
-    await this.#exited
+    if (this.#numRuns === 0) await this.#exited
   }
 
   /** The workers of a run are left alive, because they save their state when they lose the driver. */

@@ -22,6 +22,7 @@ export class TaskServer {
   #isClosed = false
   readonly #kept = new KeptForCall()
   readonly #store = new SplitStore()
+  readonly #atEnd = new AsyncDisposableStack()
 
   constructor(spec: WorkerSpec, send: (message: FromWorker) => void) {
     this.#send = send
@@ -62,6 +63,7 @@ export class TaskServer {
     await this.#work
     this.#kept[Symbol.dispose]()
     this.#store.freeAll()
+    await this.#atEnd.disposeAsync()
   }
 
   async #run(call: number, items: readonly Uint8Array[]): Promise<void> {
@@ -82,7 +84,14 @@ export class TaskServer {
   #takeRole(): Disposable {
     const before = { ...thisWorker }
     const ask = (question: unknown): Promise<unknown> => this.#ask(question)
-    Object.assign(thisWorker, { id: this.#spec.id, place: this.#spec.process?.place, store: this.#store, kept: this.#kept, ask })
+    Object.assign(thisWorker, {
+      id: this.#spec.id,
+      place: this.#spec.process?.place,
+      store: this.#store,
+      kept: this.#kept,
+      atEnd: this.#atEnd,
+      ask,
+    })
     askDriverWith(ask)
     forwardWarnings((text) => this.#send({ type: 'warning', text }))
     return {

@@ -3,10 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { nn, optim, schedule, runWorkload, type TrainRun, type TrainSpec, train } from '../../../dist/index.js'
+import { hasData } from '../../has-data.ts'
 import { hasMpi } from '../../contracts/built.ts'
 import { release, slow, slowExcept } from '../../slow.ts'
 import { distance, flat, run, waveform } from '../small-run.ts'
 
+const hasMovies = await hasData('movielens')
 const slowed = (rank: number, factor = 3) => ({ faults: [{ rank, kind: 'slow', afterOperations: 0, factor }] }) as const
 const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
 const batchesOf = ({ ranks }: TrainRun): number[] => ranks.map(({ staleness = {} }) => total(Object.values(staleness)))
@@ -107,6 +109,12 @@ describe('other asynchronous systems, with a worker that is 1,000 times slower',
   ])('%s keeps its error within 10 %%', release, async (system, workload) => {
     const usual = (await summaryOf(workload, system)).finalMetric!
     for (const rank of [0, 3]) expect((await summaryOf(workload, system, rank)).finalMetric).toBeLessThan(1.1 * usual)
+  })
+
+  it.runIf(hasMovies)('mf-nomad keeps its test error within 2 %', release, async () => {
+    const errorOf = async (rank?: number) => (await summaryOf('mf/movielens', 'mf-nomad', rank)).score!.value
+    const usual = await errorOf()
+    for (const rank of [0, 3]) expect(await errorOf(rank)).toBeLessThan(1.02 * usual)
   })
 
   it.each(['rl-a3c', 'rl-impala', 'rl-seed', 'rl-gorila', 'rl-apex', 'rl-acme'])('%s still balances the pole', release, async (system) => {

@@ -6,6 +6,7 @@ import { beforeExitNow } from '../../../base/before-exit.ts'
 import { scratchFolder } from '../../../data/disk/scratch-file.ts'
 import { cutRange } from '../../../data/disk/lazy-tensor.ts'
 import { bytesFromDriver, type DiskRef, fileRef, isOnThisHost } from '../../../data/files/file-refs.ts'
+import { thisWorker } from '../../../data/splits/this-worker.ts'
 import { DriftCheck } from '../../../estimators/trust/drift.ts'
 import { type Profile, readProfile } from '../../../estimators/trust/profile.ts'
 import { type Opened, openAnswerer } from '../open-answerer.ts'
@@ -61,12 +62,19 @@ let last: { readonly id: string; readonly opened: Opened } | undefined
 
 export async function receiveModel({ id, files, profile, encoders }: SentModel): Promise<Opened> {
   if (last?.id === id) return last.opened
-  await last?.opened[Symbol.asyncDispose]()
+  await forgetModel()
   await receiveEncoders(encoders)
   const opened = await (files.every(isOnThisHost) ? openAnswerer('predict', files[0].path) : openCopy(files))
   if (profile) opened.answerer.checkDrift = () => new DriftCheck(profile)
   last = { id, opened }
+  thisWorker.atEnd?.defer(forgetModel)
   return opened
+}
+
+async function forgetModel(): Promise<void> {
+  const opened = last?.opened
+  last = undefined
+  await opened?.[Symbol.asyncDispose]()
 }
 
 async function openCopy(files: readonly DiskRef[]): Promise<Opened> {
