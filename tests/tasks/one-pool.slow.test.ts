@@ -130,7 +130,7 @@ describe.each([
     warned.mockClear()
     const again = await fitted(rows, { restarts: 1, faults: [{ rank: 1, kind: 'crash', afterOperations: 8 }] })
     expect(again.toBytes()).toEqual(expected.toBytes())
-    expect(await again.score(rows)).toBe(await expected.score(rows))
+    expect(again.score(rows)).toBe(expected.score(rows))
     expect(warned.mock.calls.filter(([text]) => /take over/.test(String(text)))).toEqual([])
   })
 

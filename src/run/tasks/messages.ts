@@ -102,7 +102,7 @@ export interface SupervisorData extends Line {
 }
 
 /** Sends a message to the listening thread, and wakes it. */
-export function sendUp({ port, bell }: Line, message: FromWorker | FromCrew | 'closed'): void {
+export function sendUp({ port, bell }: Line, message: FromWorker | FromCrew | 'started' | 'closed'): void {
   // Arrays are copied. After a thread has transferred one, V8 discards its optimised code, and checks every access to a typed array.
   port.postMessage(message)
   Atomics.add(bell, 0, 1)

@@ -19,6 +19,7 @@ interface Sitter {
   readonly port: MessagePort
   /** The calls whose input it has. */
   readonly calls: Set<number>
+  hasStarted: boolean
   readonly left: PromiseWithResolvers<void>
   /** Removes the seat's listeners from the thread. */
   readonly forget: () => void
@@ -27,7 +28,7 @@ interface Sitter {
 interface SeatListener {
   receive(message: FromWorker): void
   /** A thread has ended before it finished its items. */
-  lose(cause: string): void
+  lose(cause: string, hadStarted: boolean): void
 }
 
 export class Seat {
@@ -119,20 +120,21 @@ export class Seat {
     const onError = ({ message }: Error): void => this.#ended(sitter, message)
     const onExit = (): void => this.#ended(sitter, 'the end of its thread')
     const forget = (): void => void thread.off('error', onError).off('exit', onExit)
-    const sitter: Sitter = { thread, port, calls: new Set(), left: Promise.withResolvers(), forget }
+    const sitter: Sitter = { thread, port, calls: new Set(), hasStarted: false, left: Promise.withResolvers(), forget }
     this.#sitters.add(sitter)
     thread.on('error', onError).on('exit', onExit)
     this.#ports.listen(port, {
-      receive: (message: FromWorker | 'closed') => this.#receive(sitter, message),
-      onEnd: () => this.#ended(sitter, 'the end of its thread, probably for lack of memory'),
+      receive: (message: FromWorker | 'started' | 'closed') => this.#receive(sitter, message),
+      onEnd: () => this.#ended(sitter, `the end of its thread${sitter.hasStarted ? ', probably for lack of memory' : ''}`),
     })
     const moduleUrl = new URL('./task-thread.js', import.meta.url).href
     const data = { ...this.#spec, port: farPort, bell: this.#ports.bell }
     thread.postMessage({ type: 'tasks', moduleUrl, data } satisfies ToThread, [farPort])
   }
 
-  #receive(sitter: Sitter, message: FromWorker | 'closed'): void {
-    if (!this.#sitters.has(sitter)) return
+  #receive(sitter: Sitter, message: FromWorker | 'started' | 'closed'): void {
+    sitter.hasStarted = true
+    if (message === 'started' || !this.#sitters.has(sitter)) return
     if (message === 'closed') {
       restThread(sitter.thread, [])
       this.#remove(sitter)
@@ -156,7 +158,7 @@ export class Seat {
     this.#remove(sitter)
     // The event with the cause may follow.
     sitter.thread.on('error', () => {})
-    if (sitter === this.#busy && !this.#isClosed) this.#listener.lose(cause)
+    if (sitter === this.#busy && !this.#isClosed) this.#listener.lose(cause, sitter.hasStarted)
   }
 
   #remove(sitter: Sitter): void {

@@ -24,6 +24,7 @@ export function takeTasks(spec: WorkerSpec & Line): void {
   })
   // The thread must end when a run tells it to.
   spec.port.unref()
+  sendUp(spec, 'started')
 }
 
 function tidy(): void {

@@ -1,4 +1,5 @@
-import { errorToJSON, PeerLostError } from '../../base/errors.ts'
+import { errorToJSON, PeerLostError, TransportError } from '../../base/errors.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import type { Crew, FromCrew, ToWorker } from './messages.ts'
 import { Ports } from './ports.ts'
 import { Seat } from './seat.ts'
@@ -50,7 +51,8 @@ export class ThreadCrew implements Crew {
     const id = this.#numStarted++
     const seat = new Seat({ id }, this.#ports, {
       receive: (message) => this.#receive({ type: 'worker', id, message }),
-      lose: (cause) => {
+      lose: (cause, hadStarted) => {
+        if (!hadStarted) return this.#receive({ type: 'failed', error: startFault(cause).toJSON() })
         this.#seats.delete(id)
         void seat.close()
         const error = new PeerLostError(`rank ${id} lost — expected all workers to finish, got: ${cause}`, { ranks: [id] })
@@ -69,4 +71,9 @@ export class ThreadCrew implements Crew {
       this.#receive({ type: 'failed', error: errorToJSON(error) })
     }
   }
+}
+
+function startFault(cause: string): TransportError {
+  const fix = 'check NODE_OPTIONS and the installation, or use one worker'
+  return new TransportError(faultText('workers: a thread did not start', 'an answer', cause, fix))
 }
