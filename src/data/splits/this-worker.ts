@@ -18,7 +18,7 @@ export const thisWorker = {
   store: new SplitStore(),
   /** Undefined on the driver. */
   kept: undefined as KeptForCall | undefined,
-  /** What the thread releases when it stops being a task worker. Undefined on the driver. */
+  /** The resources that the thread releases when it stops being a task worker. Undefined on the driver. */
   atEnd: undefined as AsyncDisposableStack | undefined,
   /** Sends a question to the driver. Undefined on the driver. */
   ask: undefined as ((question: unknown) => Promise<unknown>) | undefined,

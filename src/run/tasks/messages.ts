@@ -40,7 +40,7 @@ export interface Results {
 export type FromWorker =
   Results | { readonly type: 'question'; readonly question: unknown } | { readonly type: 'warning'; readonly text: string }
 
-/** What a thread must know to be a task worker. */
+/** The settings of a thread that takes tasks. */
 export interface WorkerSpec {
   readonly id: number
   /** Only in an MPI process. */
@@ -74,7 +74,7 @@ export type FromCrew =
   /** Runs with the settings `world` can use these processes. */
   | { readonly type: 'started'; readonly ids: readonly number[]; readonly world?: string }
   | { readonly type: 'worker'; readonly id: number; readonly message: FromWorker }
-  /** Without an error, the processes have ended because a run on them has failed for a reason of its own. */
+  /** Without an error, the processes have ended because a run on them has failed without a loss. */
   | { readonly type: 'lost'; readonly ids: readonly number[]; readonly error: ErrorJSON | undefined }
   | { readonly type: 'checked'; readonly checks: readonly PassedCheck[] }
   | { readonly type: 'failed'; readonly error: ErrorJSON }

@@ -80,7 +80,7 @@ export class TaskServer {
     this.#send({ type: 'results', outcomes, elapsedMs: performance.now() - started, cpuSeconds, memoryBytes })
   }
 
-  /** The thread is a task worker only while it has items. In a run, it may be the driver of its own fits. */
+  /** The thread is a task worker only while it has items. In a run, it may fit estimators as a driver does. */
   #takeRole(): Disposable {
     const before = { ...thisWorker }
     const ask = (question: unknown): Promise<unknown> => this.#ask(question)
