@@ -54,6 +54,7 @@ it.each([
   [{ model: 'hf:a/b' }, "unknown model 'hf:a/b'"],
   [{ model: nn.mlp([4, 2]), adapt: 4 }, 'adapt and freeze need a trained model'],
   [{ rows: 0 }, 'runWorkload: rows'],
+  [{ optimizer: { kind: 'sgd', learningRate: 1 } }, 'optimizer is an option of train'],
 ])('rejects wrong options (%#)', async (options, message) => {
   await expect(runWorkload(table, options)).rejects.toThrow(message)
 })

@@ -239,6 +239,9 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
   const { rows: _, until, train: overrides, ...spread } = options
   const { resume } = { ...spread, ...overrides }
   const { model, recipe } = resumedWorkload(workload, resume)
+  // The recipe would silently replace such an option.
+  const misplaced = Object.keys(recipe).find((name) => Reflect.get(spread, name) !== undefined)
+  if (misplaced) throw new ConfigError(`runWorkload: ${misplaced} is an option of train — expected { train: { ${misplaced} } }`)
   const system = systemOf(workload, options)
   const { epochs } = recipeOfRun(workload, system, resume)
   const { known } = workload as Partial<DeepWorkload>
