@@ -117,6 +117,9 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
   for (const model of Object.keys(models) as (keyof typeof models)[])
     for (const [name, path] of Object.entries({ CSV: csv, ...(converted && { Parquet: parquet }) }))
       for (const spread of Object.keys(spreads) as (keyof typeof spreads)[]) yield* besideLibrary(model, name, path, rows, spread)
+  const fifth = join(folder, 'fifth.csv')
+  await writeCsv(fifth, rows / 5)
+  yield* besideLibrary('logistic-regression', 'CSV', fifth, rows / 5, '2 processes')
   yield* besideLibrary('logistic-regression', '12 parts', repeated(converted ? parquet : csv, 12), 12 * rows, '2 processes')
 
   const copies = context.quick ? 12 : 2
