@@ -75,6 +75,19 @@ describe('the defaults keep the score', () => {
     },
   )
 
+  it('of ssp, if a worker stalls after a resume', slow, async () => {
+    for (const rank of [0, 1]) {
+      const spec = { system: 'ssp', workers: 2, out: folder() }
+      const before = (await scoreOf(spec))!
+      expect(await scoreOf({ ...spec, resume: spec.out, until: { steps: 400 }, ...slowed(rank, 10_000) })).toBeGreaterThan(before - 0.03)
+    }
+  })
+
+  it('of dgl with a buffer, if a stage stalls', release, async () => {
+    const spec = { system: 'dgl', systemOptions: { buffer: 30 }, workers: 2, timeoutMs: 1e9 }
+    for (const rank of [0, 1]) expect(await scoreOf({ ...spec, ...slowed(rank, 10_000) })).toBeGreaterThan(0.8)
+  })
+
   it.each(['easgd', 'easgd-async', 'eamsgd', 'diloco', 'avg1', 'local', 'detsgrad'])(
     'of %s with two rows for each worker',
     release,
@@ -98,9 +111,9 @@ describe('the defaults keep the score', () => {
 })
 
 describe('other asynchronous systems, with a worker that is 1,000 times slower', () => {
-  const summaryOf = async (workload: string, system: string, rank?: number) => {
+  const summaryOf = async (workload: string, system: string, rank?: number, systemOptions = {}) => {
     const faults = rank === undefined ? {} : slowed(rank, 1000)
-    return (await runWorkload(workload, { system, fabric: 'virtual', workers: 4, timeoutMs: 1e9, ...faults })).summary
+    return (await runWorkload(workload, { system, systemOptions, fabric: 'virtual', workers: 4, timeoutMs: 1e9, ...faults })).summary
   }
 
   it.each([
@@ -119,6 +132,18 @@ describe('other asynchronous systems, with a worker that is 1,000 times slower',
 
   it.each(['rl-a3c', 'rl-impala', 'rl-seed', 'rl-gorila', 'rl-apex', 'rl-acme'])('%s still balances the pole', release, async (system) => {
     for (const rank of [0, 3]) expect((await summaryOf('rl/cart-pole', system, rank)).finalMetric).toBeGreaterThan(400)
+  })
+
+  it.each([
+    ['rl-coknight', {}],
+    ['rl-dppo', { mode: 'partial' }],
+    ['rl-dppo', { mode: 'asynchronous' }],
+  ])('%s with %j still balances the pole', release, async (system, options) => {
+    for (const rank of [0, 3]) expect((await summaryOf('rl/cart-pole', system, rank, options)).finalMetric).toBeGreaterThan(400)
+  })
+
+  it('par-learn still solves the maze', release, async () => {
+    for (const rank of [0, 3]) expect((await summaryOf('rl/maze', 'par-learn', rank, { synchronous: false })).finalMetric).toBe(1)
   })
 
   it('rl-a3c ends after the steps of the run, although rank 0 counts them', slow, async () => {
