@@ -54,6 +54,7 @@ export const learners: readonly Learner[] = [
   { id: 'k-means', learns: 'nothing', options: ['n-clusters=8'], takes: 'numbers', mostCells: 1e7 },
   { id: 'gaussian-mixture', learns: 'nothing', options: ['n-components=8'], takes: 'numbers', mostCells: 4e6, mostColumns: 100 },
   { id: 'isolation-forest', learns: 'nothing', takes: 'numbers', mostCells: 1e7 },
+  { id: 'mlp', learns: 'classes', options: ['max-iter=20'], takes: 'categories', mostCells: 4e6, mostRows: 60_000 },
 ]
 
 const formats = ['csv', 'csv.gz', 'parquet', 'jsonl', 'arrow'] as const
@@ -93,8 +94,11 @@ const otherRanges = {
 export type OtherKind = keyof typeof otherRanges
 export const otherKinds = Object.keys(otherRanges) as OtherKind[]
 
+/** It is fixed, so that a new learner changes no other draw. */
+const firstOtherStream = 13
+
 export function drawShape(kind: OtherKind, seed: number, isTiny: boolean) {
-  const random = rng(seed, learners.length + otherKinds.indexOf(kind))
+  const random = rng(seed, firstOtherStream + otherKinds.indexOf(kind))
   const draw = ([low, high]: readonly [number, number]): number => between(random, low, isTiny ? low : high)
   return { seed, kind, count: draw(otherRanges[kind].count), size: draw(otherRanges[kind].size) }
 }

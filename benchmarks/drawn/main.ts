@@ -11,7 +11,7 @@ import type { Job, Place, Side } from './job.ts'
 import { otherJob } from './other-jobs.ts'
 import { tableJobs } from './table-jobs.ts'
 
-const seed = Number(process.env['TUTTI_BENCH_SEED'] ?? 1)
+const seed = Number(process.env['TUTTI_BENCH_SEED'] ?? 4)
 const packages = ['polars', 'numpy', 'scikit-learn', 'lightgbm', 'shap', 'fastapi', 'uvicorn', 'statsforecast', 'mlxtend']
 
 export const versions = (): Readonly<Record<string, string>> => ({ ...pythonVersions(), seed: `${seed}` })

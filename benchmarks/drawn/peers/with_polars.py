@@ -25,6 +25,7 @@ MODELS = {
     'k-means': ('sklearn.cluster', 'KMeans', {'n_clusters': 8}, True),
     'gaussian-mixture': ('sklearn.mixture', 'GaussianMixture', {'n_components': 8}, True),
     'isolation-forest': ('sklearn.ensemble', 'IsolationForest', {'n_jobs': CORES}, False),
+    'mlp': ('sklearn.neural_network', 'MLPClassifier', {'max_iter': 20}, True),
 }
 module, name, options, is_scaled = MODELS[estimator]
 
