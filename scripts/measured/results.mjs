@@ -50,6 +50,7 @@ export const results = {
   rl: read('rl', 'epyc-avx2'),
   scaling: read('scaling', 'skylake'),
   serve: read('serve', 'epyc-avx2'),
+  peaks: read('size', 'peaks-epyc-avx2'),
   size: read('size', 'epyc-avx2'),
   sites: read('sites', 'epyc-avx2'),
   start: allOf('start'),

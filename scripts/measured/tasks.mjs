@@ -78,6 +78,11 @@ export function data() {
   ]
 }
 
+export function peaks() {
+  const lines = select(results.peaks, /; MiB/).map((row) => [row.case, number(row.ours), row.note])
+  return [captionOf(results.peaks), table(['Case', 'Peak memory, MiB', 'Note'], lines)]
+}
+
 export function size() {
   const lines = select(results.size, /; (CPU s|s in all);/).map((time) => {
     const memory = only(results.size, new RegExp(`^${time.case}; MiB`))

@@ -76,12 +76,13 @@ export function autoOnHosts() {
 }
 
 export function mpiLosses() {
-  const [queued, exchanging, waiting] = [/without a core on MPI/, /exchanging on MPI/, /waiting on MPI/].map((pattern) => {
-    const shares = select(results.scaling, pattern).map((row) => row.ours / 100)
-    return `${percent(shares.reduce((sum, share) => sum + share) / shares.length)} (at most ${percent(Math.max(...shares))})`
-  })
+  const parts = ['without a core', 'exchanging', 'waiting']
+  const jobs = select(results.scaling, /waiting on MPI/).map((row) => row.case.split(': ')[0])
+  const shareOf = (job, part) => percent(results.scaling.find((row) => row.case === `${job}: ${part} on MPI`).ours / 100)
+  const lines = jobs.map((job) => [job, ...parts.map((part) => shareOf(job, part))])
   return [
-    `Over the same jobs, an MPI worker has no core for ${queued} of the time, exchanges for ${exchanging}, and waits for ${waiting}. The first share overlaps the others.`,
+    'Two MPI processes lose these shares of their time. The first one overlaps the others.',
+    table(['Job', 'Without a core', 'Exchanging', 'Waiting'], lines),
   ]
 }
 
