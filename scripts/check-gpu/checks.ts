@@ -42,10 +42,11 @@ function operators(precision: keyof typeof limits, parts: number): Check {
   }
 }
 
-function table(flags: string): Check {
+/** @param onGpu - Flags that only the runs on the GPU get */
+function table(flags: string, onGpu = ''): Check {
   return async (folder) => {
     writeTable(folder.at('rows.csv'), 4000)
-    const trained = await trainsAlike(folder, command(folder, `--data rows.csv --target buys${flags}`), 200)
+    const trained = await trainsAlike(folder, command(folder, `--data rows.csv --target buys${flags}`), 200, onGpu)
     return `${trained}; ${await commandPredictsAlike(folder, 'predict gpu rows.csv')}`
   }
 }
@@ -107,6 +108,17 @@ async function embedAndServe(folder: Folder): Promise<string> {
   })
 }
 
+/** Two processes, which may share one GPU. */
+function withNccl(system: string): Check {
+  return async (folder) => {
+    writeTable(folder.at('rows.csv'), 100)
+    const line = 'run --data rows.csv --target buys --model mlp:8 --steps 1 --device gpu --out small'
+    const { device } = await folder.tutti<{ device: { isSoftware: boolean } }>(line)
+    if (device.isSoftware) return 'left out, because a software device has no NCCL'
+    return await table(` --model mlp:64,64 --system ${system} --workers 2 --fabric mpi`, ' --exchange device')(folder)
+  }
+}
+
 /** The activations of this batch need 800 GB. */
 async function fullDevice(folder: Folder): Promise<string> {
   writeTable(folder.at('rows.csv'), 300_000)
@@ -133,6 +145,7 @@ export const checks: Readonly<Record<string, Check>> = {
   photos,
   table: table(''),
   'table in a pipeline': table(' --model mlp:64,64 --system gpipe --workers 2'),
+  ...Object.fromEntries(['hvd', 'diloco', 'fsdp', 'tp', 'gpipe'].map((system) => [`${system} with NCCL`, withNccl(system)])),
   'embed and serve': embedAndServe,
   'operators in float32': operators('float32', 4),
   'operators in tf32': operators('tf32', 1),

@@ -41,3 +41,14 @@ export function failingPlugin(file: string, plugin: string, message: string, { r
   execFileSync('cc', ['-shared', '-fPIC', ...flags, '-x', 'c', '-o', file, '-'], { input: proxy })
   return file
 }
+
+/**
+ * Builds a plugin that adds streams and NCCL to a real one.
+ * @param traits - `SPOILS` gives wrong results, and with `ONE_GPU` all workers share one device
+ * @returns its file
+ */
+export function pluginWithNccl(file: string, plugin: string, ...traits: ('SPOILS' | 'ONE_GPU')[]): string {
+  const flags = [`PLUGIN=${JSON.stringify(plugin)}`, ...traits].map((each) => `-D${each}`)
+  execFileSync('cc', ['-shared', '-fPIC', '-O1', ...flags, '-o', file, join(import.meta.dirname, 'stand-in-nccl.c')])
+  return file
+}

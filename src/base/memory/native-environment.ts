@@ -3,6 +3,8 @@ import { koffi } from './koffi.ts'
 /** The variables that tutti sets unless the user has. Native libraries read them once, when they are loaded. */
 const ownVariables = [
   'GOMP_SPINCOUNT',
+  'NCCL_HOSTID',
+  'NCCL_SOCKET_IFNAME',
   'OMPI_MCA_btl',
   'OMPI_MCA_btl_tcp_eager_limit',
   'OMPI_MCA_btl_tcp_flags',

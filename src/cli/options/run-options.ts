@@ -284,6 +284,7 @@ const training = ofTrain({
   device: {},
   precision: {},
   recompute: {},
+  exchange: {},
   costs: { value: 'name', takes: 'fixed or measured', parse: parseOneOf(['fixed', 'measured'] as const) },
 })
 

@@ -19,7 +19,7 @@ import type { BatchBuffers } from './buffers.ts'
 import { type FrameMemory, partOf, pieceOf, type PieceRun, runsOf } from '../program/frames.ts'
 import type { Run } from '../program/instructions/batches.ts'
 import type { TrainJob } from '../job/job.ts'
-import { tail, viewsByName } from '../parameters/layout.ts'
+import { lossIn, viewsByName } from '../parameters/layout.ts'
 import { appliesOwnGradient, type ReadRows, touchedRows, withRowSums } from './row-gradients.ts'
 
 type Named = Record<string, NumericArray>
@@ -89,8 +89,7 @@ export class Pieces {
       const width = array.length / batch.rows.length
       return array.subarray(start * width, end * width) as A
     }
-    const loss = layout.length + tail.loss
-    const learned = { ...viewsByName(layout, gradients, gradientPrefix), loss: gradients.subarray(loss, loss + 1) }
+    const learned = { ...viewsByName(layout, gradients, gradientPrefix), loss: lossIn(layout, gradients) }
     const { values } = frames[frame] as FrameMemory
     const spanning = (instruction.spans ?? []).map((name) => [name, rows(values[name] as NumericArray)] as const)
     const named: Named = {

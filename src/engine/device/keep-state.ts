@@ -7,6 +7,10 @@ import { instructionsOf } from '../program/program.ts'
 import type { Augmentation } from '../rows/augmentation.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { RankMemory } from '../trainer/trainer-parts.ts'
+import type { Mirror } from '../../nn/runtime/device/mirror.ts'
+import { lossIn, type ParameterLayout, viewsByName } from '../parameters/layout.ts'
+import { DeviceExchanges } from './device-exchanges.ts'
+import { LateLosses } from './late-losses.ts'
 import { DeviceRows } from './device-rows.ts'
 import { DeviceStep } from './device-step.ts'
 import type { DeviceUpdate, WorkerDevice } from './worker-device.ts'
@@ -18,6 +22,10 @@ export interface KeptState {
   readonly deviceUpdate?: DeviceUpdate | undefined
   /** Takes the place of `deviceUpdate` if the update is part of the last subgraph. */
   readonly deviceStep?: DeviceStep | undefined
+  /** Present if the arrays travel from device to device. */
+  readonly onDevices?: DeviceExchanges | undefined
+  /** Present in both of these cases. */
+  readonly lateLosses?: LateLosses | undefined
 }
 
 /** Call it before any graph is bound. @param source - The training rows */
@@ -27,14 +35,20 @@ export async function keepState(
   source: PlacedRows,
   augmentation?: Augmentation,
 ): Promise<KeptState> {
-  const { job, buffers, frames, carried } = memory
+  const { job, rank, buffers, frames, carried } = memory
   const { mirror } = device
+  const onDevices = job.onDevices && DeviceExchanges.open(rank, device, job.onDevices)
   const replicas = [buffers.parameters, ...frames.flatMap(({ copies }) => Object.values(copies))]
-  device.keepTrained(job.layout, [...replicas, buffers.gradients, ...buffers.slots])
+  const declared = onDevices ? Object.values(buffers.arrays) : []
+  const exchanged = [...replicas, buffers.gradients, ...buffers.slots, ...declared]
+  device.keepTrained(job.layout, exchanged)
+  for (const flat of onDevices ? exchanged : []) keepInParts(mirror, job.layout, flat)
   for (const replica of replicas) device.keepFrozen(job.layout, replica)
   for (const values of Object.values(memory.frozen)) mirror.keep(values)
-  mirror.keep(buffers.scored, true)
-  for (const value of frames.flatMap(({ values }) => Object.values(values))) mirror.keep(value)
+  mirror.keep(buffers.scored, 'parameters')
+  for (const value of frames.flatMap(({ values }) => Object.values(values))) mirror.keep(value, 'value')
+  const isCut = Object.keys(job.program.pieces ?? {}).length > 1
+  if (isCut) for (const [frame, batch] of memory.staging.train.entries()) device.keepBatch(batch, memory.divisor, frame)
   for (const state of [carried.train, carried.evaluation]) state.keepOn(mirror)
 
   function takenBack(flat: F32): F32 {
@@ -52,12 +66,26 @@ export async function keepState(
     get slots() {
       return buffers.slots.map(takenBack)
     },
+    get arrays() {
+      for (const flat of declared) takenBack(flat)
+      return buffers.arrays
+    },
     get scored() {
       return mirror.takeBack(buffers.scored)
     },
   }
   const deviceStep = stepOf(device, memory, source, augmentation)
-  return { buffers: guarded, deviceStep, deviceUpdate: deviceStep ? undefined : await compileUpdate(device, memory) }
+  if (deviceStep) mirror.keep(lossIn(job.layout, buffers.gradients))
+  const lateLosses = (deviceStep ?? onDevices) && new LateLosses(mirror, job)
+  return { buffers: guarded, deviceStep, onDevices, lateLosses, deviceUpdate: deviceStep ? undefined : await compileUpdate(device, memory) }
+}
+
+/** The result of an exchange is split into the views that the mirror knows, so it must know those that programs will read. */
+function keepInParts(mirror: Mirror, layout: ParameterLayout, flat: F32): void {
+  const loss = lossIn(layout, flat)
+  if (loss.length > 0) mirror.keep(loss)
+  for (const view of [...Object.values(viewsByName(layout, flat.subarray(0, layout.length))), loss])
+    if (view.length > 0) mirror.copyOf(view)
 }
 
 function stepOf({ mirror }: WorkerDevice, memory: RankMemory, source: PlacedRows, augmentation?: Augmentation): DeviceStep | undefined {

@@ -1,5 +1,5 @@
 /** The device of one worker, with the parts of a step that differ there. */
-import type { F32, I32 } from '../../base/memory/dtype.ts'
+import type { F32, I32, NumericArray } from '../../base/memory/dtype.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import { parameterPrefix } from '../../nn/graph/graph.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
@@ -8,8 +8,9 @@ import { compile, type CompileOptions } from '../../nn/runtime/compile.ts'
 import { maskInputs } from '../../nn/runtime/device/hlo/dropout.ts'
 import { Mirror } from '../../nn/runtime/device/mirror.ts'
 import { openDevice } from '../../nn/runtime/device/open-device.ts'
+import type { BatchBuffers } from '../buffers/buffers.ts'
 import { type MaskBuffer, maskStream } from '../buffers/masks.ts'
-import type { ParameterLayout } from '../parameters/layout.ts'
+import { type ParameterLayout, tailLength } from '../parameters/layout.ts'
 import { UpdateArrays, type UpdatedFlats } from './update-arrays.ts'
 import { updateGraph, type UpdateSpec } from './update-graph.ts'
 
@@ -21,6 +22,7 @@ export class WorkerDevice {
   readonly #plan: DriverPlan
   /** The seed and the step of the masks of each frame. */
   readonly #keys = new Map<number, I32>()
+  readonly #batches = new Map<number, readonly NumericArray[]>()
   /** The inputs that are frozen parameters. */
   readonly #frozen = new Set<string>()
 
@@ -45,6 +47,18 @@ export class WorkerDevice {
     return { [maskInputs.rows]: rows, [maskInputs.key]: this.#keyOf(frame) }
   }
 
+  /** Lets the subgraphs of a cut step upload the arrays of their batch only once. */
+  keepBatch(batch: BatchBuffers, divisor: F32, frame: number): void {
+    const arrays = [batch.features, batch.target, batch.weight, batch.rows, divisor, this.#keyOf(frame)]
+    for (const array of arrays) this.mirror.keep(array)
+    this.#batches.set(frame, arrays)
+  }
+
+  /** Call it before the next batch of a frame is loaded. */
+  releaseBatch(frame: number): void {
+    for (const array of this.#batches.get(frame) ?? []) this.mirror.takeBack(array)
+  }
+
   /** Takes the place of `fillMasks`. */
   chooseMasks(seed: number, step: number, frame = 0): void {
     this.#keyOf(frame).set([seed, step])
@@ -52,7 +66,7 @@ export class WorkerDevice {
 
   /** Keeps the trained parts of flat arrays on the device. @returns the function that takes them back, and ends that */
   keepTrained({ length }: ParameterLayout, flats: readonly F32[]): () => void {
-    const releases = flats.map((flat) => this.mirror.keep(flat.subarray(0, length), true))
+    const releases = flats.map((flat) => this.mirror.keep(flat.subarray(0, length), 'parameters'))
     return () => {
       for (const release of releases) release()
     }
@@ -61,7 +75,7 @@ export class WorkerDevice {
   /** Frozen parameters do not change after the first run, so they are uploaded only once. */
   keepFrozen({ length, ranges }: ParameterLayout, parameters: F32): void {
     for (const { name, update } of ranges) if (update === 'nothing') this.#frozen.add(parameterPrefix + name)
-    this.mirror.keep(parameters.subarray(length), true)
+    this.mirror.keep(parameters.subarray(length + tailLength), 'parameters')
   }
 
   /** Compiles the optimiser. Undefined if it must run on the host: L-BFGS needs the loss for its line search. */

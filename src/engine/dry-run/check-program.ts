@@ -66,7 +66,7 @@ function tryOut(program: Program, worldSize: number, stopIn: ReadonlySet<Instruc
   const clocks = new StoreClocks(program.store, upTo(worldSize))
   const ranks = Array.from({ length: worldSize }, (_, rank) => {
     const machine = new IdleRank(program, rank, worldSize, board, clocks, stopIn)
-    const environment = { rank, comm: machine.exchanges.comm, status: () => {} }
+    const environment = { rank, comm: machine.exchanges.fabric, status: () => {} }
     const steps = (function* (): RankTask {
       yield* machine.exchanges.open()
       yield* execute(program, environment, machine)

@@ -79,7 +79,7 @@ export async function simulate(
   const outcomes = await world.run(
     ranks.map(function* (machine): RankTask<number> {
       yield* machine.exchanges.open()
-      yield* execute(program, { rank: machine.rank, comm: machine.exchanges.comm, status: () => {} }, machine)
+      yield* execute(program, { rank: machine.rank, comm: machine.exchanges.fabric, status: () => {} }, machine)
       return machine.clock.trainSeconds
     }),
     () => takeTurn(signal),

@@ -8,7 +8,7 @@ import { keptForms } from '../exchange/coded-sum.ts'
 import type { CodecSpec } from '../compression/table.ts'
 import { denseStart, messageLength, type SumPlan } from '../exchange/sum-plan.ts'
 import type { Machine } from '../program/executor.ts'
-import { Exchanges } from '../program/exchanges.ts'
+import { Exchanges, type Group } from '../program/exchanges.ts'
 import { valueSizes } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { CodedSums, TimedRank, Work } from '../program/instructions/rule.ts'
@@ -100,7 +100,7 @@ export class SimulatedRank implements Machine, TimedRank {
 
   #formOf: ReturnType<typeof keptForms> | undefined;
 
-  *#carryCodes(comm: Communicator, spec: CodecSpec, algorithm: AllReduceAlgorithm): RankTask {
+  *#carryCodes(comm: Group, spec: CodecSpec, algorithm: AllReduceAlgorithm): RankTask {
     this.#formOf ??= keptForms(this.job.layout)
     const form = this.#formOf(spec, comm.size)
     const bytes = form.roomBytes

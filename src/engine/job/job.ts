@@ -137,6 +137,8 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly driverPlan: DriverPlan
   /** A single worker runs each step as one program on its GPU. */
   readonly isOneStep?: true
+  /** Present if the Program can exchange from GPU to GPU. The workers find out whether their machines can. */
+  readonly onDevices?: { readonly isForced: boolean; readonly trustsNetwork: boolean }
   /** The fingerprint of the frozen values in `initial`, if there are any. */
   readonly frozenHash?: string
   /** Initial parameter values, by name (default: random, from the seed). */

@@ -46,6 +46,9 @@ export const wholeLines = (length: number): number => Math.ceil(length / cacheLi
 export const tailLength = 16
 export const tail = { loss: 0, stop: 1, save: 2, share: 3 } as const
 
+/** The place of the loss in a flat array. */
+export const lossIn = ({ length }: ParameterLayout, flat: F32): F32 => flat.subarray(length + tail.loss, length + tail.loss + 1)
+
 type Placeable = ParameterSpec | ParameterRange
 
 /** Lays the parameters out bucket by bucket. Every trainable parameter must be in exactly one bucket. Frozen parameters follow the tail. */

@@ -8,7 +8,7 @@ import { layerRows } from '../../nn/summary.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import type { BuildContext } from './parts.ts'
 
-type OptionalFact = 'firstStep' | 'resumedHash' | 'optimizer' | 'clipsGradients'
+type OptionalFact = 'firstStep' | 'resumedHash' | 'optimizer' | 'clipsGradients' | 'exchangesBeside'
 
 /**
  * Collects the facts about the model and the run that the `build` of a system gets.

@@ -19,8 +19,17 @@ export interface Letters extends Pick<LetterMemory, 'room'> {
   readonly post: Post
 }
 
+/** The part of a communicator that instructions use. */
+export type Group = Pick<Communicator, 'rank' | 'size' | 'hostOf' | 'start'>
+
+/** Groups that exchange the arrays of devices. */
+interface DeviceGroups {
+  readonly world: Group
+  groupOf(comm: Communicator, members: readonly number[]): Group
+}
+
 export class Exchanges {
-  readonly comm: Communicator
+  readonly comm: Group
   /** The bucket that includes the tail. */
   readonly lastBucket: number
   /** Overlapped sums and messages from flat arrays. `join` waits for them. */
@@ -34,17 +43,21 @@ export class Exchanges {
   readonly word = new Int32Array(1)
   readonly #program: Program
   readonly #rank: number
-  readonly #groups = new Map<string, Communicator>()
+  readonly fabric: Communicator
+  readonly #devices: DeviceGroups | undefined
+  readonly #groups = new Map<string, Group>()
   /** The pending sends of each frame. */
   readonly #sent: Request[][]
   readonly #tags: readonly string[]
   readonly #tables = new Map<string, TableRows>()
   #frame = 0
 
-  constructor(program: Program, { rank, comm }: Pick<RankEnvironment, 'rank' | 'comm'>) {
+  constructor(program: Program, { rank, comm }: Pick<RankEnvironment, 'rank' | 'comm'>, devices?: DeviceGroups) {
     this.#program = program
     this.#rank = rank
-    this.comm = comm
+    this.fabric = comm
+    this.#devices = devices
+    this.comm = devices?.world ?? comm
     this.lastBucket = (program.buckets?.length ?? 1) - 1
     this.#sent = Array.from({ length: frameCount(program, rank) }, () => [])
     const names = Object.values(program.pieces ?? {}).flatMap(({ outputs }) => outputs.map(({ name }) => name))
@@ -56,18 +69,19 @@ export class Exchanges {
    * Program needs them
    */
   *open(memory?: LetterMemory): RankTask {
-    if (memory) this.letters = { post: this.comm.openPost(memory.outbox), room: memory.room }
+    if (memory) this.letters = { post: this.fabric.openPost(memory.outbox), room: memory.room }
     for (const [name, parts] of Object.entries(this.#program.groups ?? {})) {
       const part = parts.findIndex((ranks) => ranks.includes(this.#rank))
-      const request = this.comm.startSplit(part < 0 ? parts.length : part, this.#rank)
+      const request = this.fabric.startSplit(part < 0 ? parts.length : part, this.#rank)
       yield request
-      this.#groups.set(name, request.communicator)
+      const members = parts[part]?.toSorted((a, b) => a - b) ?? []
+      this.#groups.set(name, this.#devices?.groupOf(request.communicator, members) ?? request.communicator)
     }
   }
 
   /** The communicator of this rank's group in a grouping, or of all ranks. */
-  among(grouping: string | undefined): Communicator {
-    return grouping === undefined ? this.comm : (this.#groups.get(grouping) as Communicator)
+  among(grouping: string | undefined): Group {
+    return grouping === undefined ? this.comm : (this.#groups.get(grouping) as Group)
   }
 
   /** Waits for the sends that still read the frame which the next `batch` overwrites. */

@@ -42,6 +42,8 @@ export interface BuildContext {
   readonly loss?: LossName
   readonly optimizer?: OptimizerSpec
   readonly clipsGradients?: boolean
+  /** Whether an exchange runs beside the next subgraph without being asked to, as it does between GPUs. */
+  readonly exchangesBeside?: boolean
   readonly layers?: readonly { readonly name: string; readonly flops: number }[]
 }
 

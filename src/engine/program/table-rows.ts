@@ -6,7 +6,7 @@
  *   wanted   2 | 7 9        the distinct rows, split by owner
  *   place    1 0 2 0        the index of each use in `wanted`
  */
-import type { Communicator } from '../../fabric/communicator.ts'
+import type { Group } from './exchanges.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
@@ -15,7 +15,7 @@ import { distinct, firstNotBelow, roomFor } from '../disk/sorted-numbers.ts'
 
 /** One rank's shard of a table. */
 export class TableRows {
-  readonly #comm: Communicator
+  readonly #comm: Group
   readonly #range: ParameterRange
   readonly #width: number
   readonly #disk: DiskTable | undefined
@@ -36,7 +36,7 @@ export class TableRows {
    * @param range - The position of this rank's rows in its flat arrays
    * @param disk - The table on disk, if the flat arrays hold only the rows of one step
    */
-  constructor(comm: Communicator, range: ParameterRange, disk?: DiskTable) {
+  constructor(comm: Group, range: ParameterRange, disk?: DiskTable) {
     this.#comm = comm
     this.#range = range
     this.#disk = disk

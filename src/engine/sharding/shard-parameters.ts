@@ -27,15 +27,26 @@ interface Sharded {
   readonly lengths: readonly number[]
 }
 
+/** A subgraph, and the sharded parameters that it reads and whose gradients it writes. */
+interface Unit {
+  readonly piece: Graph
+  readonly read: readonly Sharded[]
+  readonly learned: readonly Sharded[]
+  /** The set of buffers that has its parameters. */
+  readonly set: number
+  /** The unit before it has read the same parameters, as the last forward pass does for the first backward pass. */
+  readonly isThere: boolean
+}
+
 /**
  * Shards every large parameter over all ranks, with its gradient and its optimiser state. The step is cut into units of neighbouring
  * layers. A unit's parameters are gathered for its forward pass and again for its backward pass. All units share the same buffers, so a
- * rank never holds more than one whole unit.
+ * rank never holds more than one whole unit. On GPUs, two sets of buffers take turns, so that the next unit arrives meanwhile.
  *
  *   unit u:   w ← gather wᵣ;   forward
  *             w ← gather wᵣ;   backward;   gᵣ ← Σ g over the ranks
  */
-export function shardParameters({ graph: given, model, worldSize, backwardOrder }: BuildContext): SharedStep {
+export function shardParameters({ graph: given, model, worldSize, backwardOrder, exchangesBeside }: BuildContext): SharedStep {
   const graph = given as Graph
   const sharded = new Map<string, Sharded>()
   const frozen = model!.parameters.filter(({ update }) => update === 'nothing')
@@ -50,10 +61,15 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
   }
   const { segments } = cut(graph, unitStarts(graph, new Map([...sharded].map(([name, { size }]) => [name, size]))))
   const graphs = segments.map((segment) => segment.graph)
-  const units = rederiveWeights(graph, graphs, manyElements)
+  const units: Unit[] = []
+  for (const each of rederiveWeights(graph, graphs, manyElements)) {
     // Frozen layers before the first trained one have no backward pass.
-    .filter(({ outputs }) => outputs.length > 0)
-    .map((each) => withWholeParameters(each, sharded))
+    if (each.outputs.length > 0) units.push(withWholeParameters(each, sharded, units.at(-1), exchangesBeside ? 2 : 1))
+  }
+  const gather = (unit: Unit | undefined): Instruction[] =>
+    (unit?.isThere === false ? unit.read : []).map(({ name: parameter, lengths }, i) => {
+      return { do: 'allGather', from: 'parameters', parameter, into: weightAt(i, unit!.set), lengths, over: owners }
+    })
   return {
     pieces: Object.fromEntries(units.map(({ piece }, n) => [`unit ${n}`, piece])),
     buckets: [
@@ -62,12 +78,9 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
     ],
     groups: { [owners]: [upTo(worldSize)] },
     splits: Object.fromEntries([...sharded.keys()].map((name) => [name, { dim: 0, over: owners }])),
-    step: units.flatMap(({ read, learned }, n): Instruction[] => [
-      // The backward pass of the last unit directly follows its forward pass, so its parameters are still there.
-      ...(isSame(read, units[n - 1]?.read) ? [] : read).map(
-        ({ name: parameter, lengths }, i) =>
-          ({ do: 'allGather', from: 'parameters', parameter, into: weightAt(i), lengths, over: owners }) as const,
-      ),
+    step: units.flatMap(({ learned }, n): Instruction[] => [
+      ...(n === 0 || !exchangesBeside ? gather(units[n]) : []),
+      ...(exchangesBeside ? gather(units[n + 1]) : []),
       { do: 'run', piece: `unit ${n}` },
       ...learned.map(
         ({ name: parameter, lengths }, i) =>
@@ -81,22 +94,24 @@ const isSame = (read: readonly Sharded[], before: readonly Sharded[] = []): bool
   read.length === before.length && read.every((each, i) => each === before[i])
 
 /** The buffers that units share. Each is as large as the largest parameter that uses it. */
-const weightAt = (i: number): string => `${edgePrefix}weight ${i}`
+const weightAt = (i: number, set: number): string => `${edgePrefix}${set === 0 ? '' : 'other '}weight ${i}`
 const errorAt = (i: number): string => `${edgePrefix}gradient ${i}`
 
 /**
  * Rewrites a subgraph to read sharded parameters from the shared buffers, and to write their gradients there. The largest parameter gets
  * the first buffer.
  */
-function withWholeParameters(graph: Graph, sharded: ReadonlyMap<string, Sharded>) {
+function withWholeParameters(graph: Graph, sharded: ReadonlyMap<string, Sharded>, before: Unit | undefined, numSets: number): Unit {
   const among = (prefix: string, values: readonly { readonly name: string }[]): Sharded[] =>
     values
       .flatMap(({ name }) => (name.startsWith(prefix) ? (sharded.get(name.slice(prefix.length)) ?? []) : []))
       .sort((a, b) => b.size - a.size)
   const read = among(parameterPrefix, graph.inputs)
   const learned = among(gradientPrefix, graph.outputs)
+  const isThere = isSame(read, before?.read)
+  const set = before === undefined ? 0 : (before.set + (isThere ? 0 : 1)) % numSets
   const places = new Map([
-    ...read.map(({ name }, i) => [parameterPrefix + name, weightAt(i)] as const),
+    ...read.map(({ name }, i) => [parameterPrefix + name, weightAt(i, set)] as const),
     ...learned.map(({ name }, i) => [gradientPrefix + name, errorAt(i)] as const),
   ])
   const placed = (name: string): string => places.get(name) ?? name
@@ -107,5 +122,5 @@ function withWholeParameters(graph: Graph, sharded: ReadonlyMap<string, Sharded>
     outputs: graph.outputs.map((output) => ({ ...output, name: placed(output.name), value: placed(output.value) })),
     ...(graph.layouts && { layouts: Object.fromEntries(Object.entries(graph.layouts).map(([id, layout]) => [placed(id), layout])) }),
   }
-  return { piece, read, learned }
+  return { piece, read, learned, set, isThere }
 }

@@ -30,6 +30,7 @@ export class FrameRing {
     const step = stepOfRun - this.lag
     this.#last = this.at(-1)
     const { carried, divisor, masks, dataKernels, sourceOf, job, rank, device } = this.#parts
+    device?.releaseBatch(this.#last)
     if (step % job.stepsPerEpoch === 0) carried.train.clear()
     else carried.train.handOn(this.#kernels)
     this.number = step + ahead

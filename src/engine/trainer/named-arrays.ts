@@ -5,8 +5,10 @@ import { exchangedPart } from '../parameters/layout.ts'
 import type { FrameRing } from './frame-ring.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
-/** Finds the arrays that the instructions of a Program name, and takes them back from a device. */
-export function namedArrays({ bound, device, job: { layout } }: TrainerParts, frames: FrameRing) {
+/** Finds the arrays that the instructions of a Program name, and takes them back from a device unless the instructions work there. */
+export function namedArrays({ bound, device, onDevices, job: { layout } }: TrainerParts, frames: FrameRing) {
+  const mirror = onDevices ? undefined : device?.mirror
+
   /** A flat array of which only the tail is sure to be up to date. @throws {ConfigError} if there is none with this name */
   function withTail(name: string, ago?: number): F32 {
     if (name === 'gradients' || name === 'parameters') return bound[name]
@@ -22,12 +24,12 @@ export function namedArrays({ bound, device, job: { layout } }: TrainerParts, fr
     { bucket, ago }: { readonly bucket?: number | undefined; readonly ago?: number | undefined } = {},
   ): NumericArray {
     const found = frames.memory(ago).values[name] ?? exchangedPart(layout, withTail(name, ago), bucket)
-    return device?.mirror.takeBack(found) ?? found
+    return mirror?.takeBack(found) ?? found
   }
 
   function flat(name: string, ago?: number): F32 {
     const found = withTail(name, ago)
-    device?.mirror.takeBack(found.subarray(0, layout.length))
+    mirror?.takeBack(found.subarray(0, layout.length))
     return found
   }
 

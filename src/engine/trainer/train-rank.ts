@@ -152,8 +152,10 @@ function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTas
   yield rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' })
   if (restored) yield* trainer.goOn(restored)
   yield* trainer.exchanges.open(own.letters)
+  kept?.onDevices?.connect(job.program)
   function* finish(): RankTask<RankResult> {
     queue?.close()
+    kept?.onDevices?.finish()
     if (trainer.exchanges.letters) yield trainer.exchanges.letters.post.leave()
     if (store) yield* store.close()
     // A rank returns the parameters that the run scored last.

@@ -14,13 +14,14 @@ import { CodedSum } from '../exchange/coded-sum.ts'
 import type { GradientSum } from '../exchange/gradient-sum.ts'
 import type { OverlapQueue } from '../exchange/overlap.ts'
 import { updatedLayout } from '../exchange/sum-plan.ts'
+import type { DeviceAlgebra } from '../device/device-algebra.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
 import { Evaluator, type Moment } from './evaluator.ts'
 import type { Machine } from '../program/executor.ts'
 import { Exchanges } from '../program/exchanges.ts'
 import { FrameRing } from './frame-ring.ts'
 import type { TrainJob } from '../job/job.ts'
-import { type ParameterLayout, type ParameterRange, tail } from '../parameters/layout.ts'
+import { lossIn, type ParameterLayout, type ParameterRange, tail } from '../parameters/layout.ts'
 import { clipGradient } from '../parameters/clip-gradient.ts'
 import { lbfgsAccepted } from '../parameters/lbfgs.ts'
 import type { Factor } from '../program/instructions/algebra.ts'
@@ -56,6 +57,7 @@ export class Trainer implements Machine, WorkingRank {
   readonly clock: StepClock
   readonly overlap: OverlapQueue | undefined
   readonly coded: CodedSum | undefined
+  readonly algebra: DeviceAlgebra | undefined
   readonly gradientSum: GradientSum | undefined
   readonly #updated: ParameterLayout
   readonly store: StoreClient | undefined
@@ -91,7 +93,8 @@ export class Trainer implements Machine, WorkingRank {
     this.rows = frameRows(job, rank.worldSize, rank.rank)
     this.kernels = kernelsOnThreads(rank.segment, rank.isVirtual ? 1 : job.intraOpThreads)
     this.clock = new StepClock(() => rank.now(), rank.rank, job.steps, !rank.isVirtual)
-    this.overlap = parts.overlap
+    this.overlap = parts.onDevices ? undefined : parts.overlap
+    this.algebra = parts.onDevices?.algebra
     this.store = parts.store
     this.coded = coded && new CodedSum(coded, this)
     this.gradientSum = parts.gradientSum
@@ -99,7 +102,7 @@ export class Trainer implements Machine, WorkingRank {
     this.#marks = new StepMarks(parts, this.kernels)
     this.evaluator = new Evaluator(parts, this.kernels, this.#marks.mark)
     this.saver = new Saver(parts, this.evaluator)
-    this.exchanges = new Exchanges(job.program, rank)
+    this.exchanges = new Exchanges(job.program, rank, parts.onDevices)
     this.frames = new FrameRing(parts, this.kernels)
     const arrays = namedArrays(parts, this.frames)
     this.array = arrays.array
@@ -188,8 +191,10 @@ export class Trainer implements Machine, WorkingRank {
     if (name.startsWith(edgePrefix)) return
     this.lastSummed = name
     const flat = this.#withTail(name)
-    const at = this.job.layout.length
-    if (name !== 'gradients') flat[at + tail.loss] = (this.#parts.bound.gradients[at + tail.loss] as number) / this.#rank.worldSize
+    const { bound, device, onDevices, job } = this.#parts
+    const at = job.layout.length
+    if (name !== 'gradients' && onDevices) device!.mirror.copy(lossIn(job.layout, bound.gradients), lossIn(job.layout, flat))
+    else if (name !== 'gradients') flat[at + tail.loss] = (bound.gradients[at + tail.loss] as number) / this.#rank.worldSize
     flat[at + tail.stop] = this.#wish
     flat[at + tail.save] = this.saver.due() ? 1 : 0
     flat[at + tail.share] = this.frames.share
@@ -246,7 +251,7 @@ export class Trainer implements Machine, WorkingRank {
   /** Applies the optimiser to this rank's replica, or to its slice of the replica that all threads share. */
   update(): RankTask | undefined {
     const { buffers, deviceUpdate, deviceStep } = this.#parts
-    if (deviceStep) return void deviceStep.started(this.step + 1, this.#noteLoss)
+    if (deviceStep) return undefined
     const { layout, optimizer, sharesReplica } = this.job
     // The number of updates that this rank has applied, for the bias correction of Adam.
     const count = this.step - this.skipped + 1
@@ -288,11 +293,15 @@ export class Trainer implements Machine, WorkingRank {
 
   report(): RankTask | undefined {
     this.step++
+    const { lateLosses, job } = this.#parts
+    // Other arrays than the gradient carry the mean loss of each rank, which the host would have divided before the sum.
+    const divisor = this.lastSummed === 'gradients' ? 1 : this.#rank.worldSize
+    lateLosses?.add(this.step, lossIn(job.layout, this.#withTail(this.lastSummed)), divisor, this.#noteLoss)
     if (this.#isOver) this.#finishSteps()
     if (this.store !== undefined) this.staleness[this.store.lead] = (this.staleness[this.store.lead] ?? 0) + 1
     this.clock.endStep(this.storeClock)
     this.#parts.device?.mirror.log.endStep()
-    if (this.#parts.deviceStep) return undefined
+    if (lateLosses) return undefined
     const loss = this.#loss()
     if (!Number.isFinite(loss)) this.divergedAt ??= this.step
     this.#marks.afterStep(this.step, this.divergedAt !== undefined)
@@ -310,9 +319,9 @@ export class Trainer implements Machine, WorkingRank {
 
   /** Waits for the steps that a device has not finished. This is training, whichever instruction needs it. */
   #finishSteps(): void {
-    if (!this.#parts.deviceStep) return
+    if (!this.#parts.lateLosses) return
     const from = this.clock.now()
-    this.#parts.deviceStep.finish(this.#noteLoss)
+    this.#parts.lateLosses.finish(this.#noteLoss)
     this.clock.rebook(this.clock.now() - from, 'other', 'compute')
   }
 
@@ -367,11 +376,20 @@ export class Trainer implements Machine, WorkingRank {
     const isNeeded = always ? this.interrupted || !this.job.checkpoint?.isTemporary : this.saver.wanted
     if (!isNeeded) return undefined
     this.#finishSteps()
+    // In a pipeline, only the last stage has seen these losses.
+    if (this.#parts.onDevices && this.#hasAnyDiverged()) this.divergedAt ??= this.step
     // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it once they have agreed to stop.
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
     // The other ranks wait while rank 0 writes the last checkpoint, which is not training.
     if (always && this.#isOver && !this.#rank.isVirtual) this.clock.stop()
     return this.saver.save(this.#progress)
+  }
+
+  #hasAnyDiverged(): boolean {
+    const { wishes } = this.#parts.buffers
+    wishes[0] = Number(this.divergedAt !== undefined)
+    this.exchanges.agreeOn(wishes).wait()
+    return wishes[0] > 0
   }
 
   /** Runs the first batch without updating anything, so that sessions and caches are warm before the clock starts. */

@@ -119,6 +119,11 @@ export const trainSpec = {
     default: 'if they may not fit into the GPU',
     kind: 'flag',
   },
+  exchange: {
+    doc: 'How workers on GPUs exchange their arrays; `auto` is `device` wherever the system and the machines allow it',
+    default: 'auto',
+    words: ['auto', 'device', 'host'],
+  },
   costs: { doc: 'Times of computations on `virtual`', default: 'fixed', words: ['fixed', 'measured'], kind: 'object' },
   intraOpThreads: {
     doc: 'Threads within one operator; `auto` divides the cores among the workers',

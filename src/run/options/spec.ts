@@ -176,6 +176,12 @@ export interface TrainSpec extends SpreadOptions, TrainSettings {
    */
   readonly recompute?: boolean
   /**
+   * How workers on GPUs exchange their arrays: with NCCL from `device` to device, or through the memory of the `host`. `auto` is `device`
+   * wherever the system and the machines allow it.
+   * @default auto
+   */
+  readonly exchange?: 'auto' | 'device' | 'host'
+  /**
    * Times of computations on `virtual`. `fixed` times are the same in every run. `measured` times are those of this machine, as in `plan`.
    * The record keeps them as `config.options.costs`; pass that table to repeat the run.
    * @default fixed

@@ -11,7 +11,7 @@ import { automatic, type TrainSpec } from '../options/spec.ts'
 export const deviceTimeoutMs = 900_000
 
 /** For each device, the options that a run leaves behind when it resumes there. */
-export const foreignOptions = { cpu: ['recompute'], gpu: ['reproducible', 'driver', 'backend', 'intraOpThreads', 'costs'] }
+export const foreignOptions = { cpu: ['recompute', 'exchange'], gpu: ['reproducible', 'driver', 'backend', 'intraOpThreads', 'costs'] }
 
 /** @throws {ConfigError} if an option cannot work on a GPU */
 export function requireFitsDevice(spec: Partial<TrainSpec>): void {
@@ -20,6 +20,8 @@ export function requireFitsDevice(spec: Partial<TrainSpec>): void {
     throw new ConfigError(
       faultText('train: recompute needs a GPU', 'the device gpu', 'cpu', 'leave it out, and save memory with microBatches'),
     )
+  if (device !== 'gpu' && spec.exchange === 'device')
+    throw new ConfigError(faultText('train: the exchange device needs GPUs', 'the device gpu', 'cpu', 'leave it out'))
   if (device !== 'gpu' && spec.precision === 'tf32') warn('train: the run uses float32 instead of tf32, which only the device gpu has')
   if (device !== 'gpu') return
   const conflicts: [isGiven: boolean, option: string, reason: string][] = [

@@ -253,6 +253,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
   const { workers } = spread
   const { checkpoint } = checkpointSpec(spec)
   const saved = resumedManifest(spec)
+  const isReal = spread.fabric !== 'virtual' && spec.network === undefined
   const context = buildContext(model, loss, recipe.globalBatchSize, {
     worldSize: workers,
     steps,
@@ -261,6 +262,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     reproducible: spec.reproducible ?? false,
     optimizer: recipe.optimizer,
     clipsGradients: (spec.gradClipNorm ?? spec.gradClipValue) !== undefined,
+    exchangesBeside: spec.device === 'gpu' && spec.exchange !== 'host' && isReal,
   })
   // The search for deadlocks takes quadratic time, and `virtual` reports them by itself.
   const built = buildProgram(system, context, options, spread.fabric !== 'virtual' || workers <= fewRanks)
@@ -276,7 +278,6 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
     : { program: spelled, layout: whole }
   // Each device has its own replica, and updates all of it.
   const isInStep = !isOnGpu && learnsInStep(program, recipe.optimizer, workers)
-  const isReal = spread.fabric !== 'virtual' && spec.network === undefined
   const planned = isInStep && spread.fabric !== 'sites' ? planSum(program, layout, recipe.globalBatchSize, workers) : undefined
   // Without sparse tables, the plan only saves copies within one machine.
   const sumPlan = isReal || planned?.tables.length ? planned : undefined

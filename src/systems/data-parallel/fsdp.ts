@@ -32,7 +32,7 @@ export const fsdp = defineSystem({
   formulas: { maxStaleness: () => 0 },
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
-    'A unit is gathered when it is needed, without prefetching.',
+    'On the CPU, a unit is gathered when it is needed. Only GPUs prefetch the next one.',
     'Parameters with fewer than 256 elements are not sharded. Neither are those below 4 MiB with fewer rows than there are workers.',
     'Frozen parameters are sharded only if together they have at least 4 MiB.',
   ],

@@ -91,8 +91,8 @@ function formatBackend({ driver, precision, intraOpThreads }: RunRecord['config'
   return settings.length === 0 ? undefined : [driver, ...settings].join(', ')
 }
 
-function formatDevice({ name, uploadedBytesPerStep, downloadedBytesPerStep }: NonNullable<Details['device']>): string {
-  return `${name}; a step uploads ${formatBytes(uploadedBytesPerStep)} and downloads ${formatBytes(downloadedBytesPerStep)}`
+function formatDevice({ name, uploadedBytesPerStep, downloadedBytesPerStep, exchange }: NonNullable<Details['device']>): string {
+  return `${name}${exchange ? ', with NCCL' : ''}; a step uploads ${formatBytes(uploadedBytesPerStep)} and downloads ${formatBytes(downloadedBytesPerStep)}`
 }
 
 /** Formats the privacy that a run has spent. Epsilon is rounded up, so that the text never promises too much. */

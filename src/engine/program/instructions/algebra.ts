@@ -1,7 +1,11 @@
 /** Instructions that compute on flat arrays. */
 import type { Request } from '../../../fabric/communicator.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
-import type { F32 } from '../../../base/memory/dtype.ts'
+import type { F32, NumericArray } from '../../../base/memory/dtype.ts'
+import { edgePrefix } from '../../../nn/graph/graph.ts'
+import type { DeviceAlgebra } from '../../device/device-algebra.ts'
+import type { ParameterRange } from '../../parameters/layout.ts'
+import type { Exchanges } from '../exchanges.ts'
 import { clipGradient, clipNorm, clipValues, squaresOf } from '../../parameters/clip-gradient.ts'
 import { array, atLeast, like, optional, word } from './fields.ts'
 import type { InstructionRule, ShortForm, TimedRank, WorkingRank } from './rule.ts'
@@ -45,6 +49,10 @@ export const combine: InstructionRule<Combine, WorkingRank> = {
     const target = rank.elements(into, ago)
     const sources = terms.map(([, name]) => rank.elements(name, ago))
     const factors = terms.map(([each]) => rank.factor(each))
+    if (rank.algebra) {
+      const parts = into.startsWith(edgePrefix) ? [{ offset: 0, length: target.length }] : rangesOf(rank, only && 'statistic')
+      return rank.algebra.combine(target, sources, factors, parts)
+    }
     if (beyond !== undefined) {
       const [source] = sources as [Float32Array]
       const { dot } = kernels
@@ -62,9 +70,9 @@ export const combine: InstructionRule<Combine, WorkingRank> = {
       for (const [n, source] of sources.entries()) if (n !== first) kernels.axpy(factors[n] as number, source, target)
     }
     if (only === undefined) return addUp(target, sources)
-    for (const { update, offset, length } of rank.job.layout.ranges) {
+    for (const { offset, length } of rangesOf(rank, 'statistic')) {
       const part = (flat: F32): F32 => flat.subarray(offset, offset + length)
-      if (update === 'statistic') addUp(part(target), sources.map(part))
+      addUp(part(target), sources.map(part))
     }
   },
   charge({ into, terms, only, beyond }, rank) {
@@ -73,8 +81,24 @@ export const combine: InstructionRule<Combine, WorkingRank> = {
   },
 }
 
+/** The parameters that are updated in one way (default: in any). */
+function rangesOf({ job }: WorkingRank, way?: ParameterRange['update']): ParameterRange[] {
+  return job.layout.ranges.filter(({ update, length }) => length > 0 && (way ? update === way : update !== 'nothing'))
+}
+
+function* clipOnDevice(rank: WorkingRank, algebra: DeviceAlgebra): RankTask {
+  const { gradClipNorm, gradClipValue } = rank.job
+  if ((gradClipNorm ?? gradClipValue) === undefined) return
+  const gradient = rank.flat('gradients')
+  const ranges = rangesOf(rank, 'optimizer')
+  yield algebra.measure(gradient, ranges, rank.sharesNorm ? rank.ownRanges : ranges, rank.job)
+  if (rank.sharesNorm) yield sumSquares({ exchanges: rank.exchanges, sums: algebra.squares })
+  if (gradClipNorm !== undefined) yield algebra.shrink(gradient, ranges, gradClipNorm)
+}
+
 /** Clips a sharded gradient by its global norm, in which every parameter counts once. */
 function* clipTogether(rank: WorkingRank): RankTask {
+  if (rank.algebra) return yield* clipOnDevice(rank, rank.algebra)
   const { kernels, job, sums } = rank
   const { ranges } = job.layout
   const gradient = rank.flat('gradients')
@@ -93,7 +117,7 @@ function* updateTogether(rank: WorkingRank): RankTask {
   yield* rank.update() ?? []
 }
 
-function sumSquares({ exchanges, sums }: Pick<WorkingRank, 'exchanges' | 'sums'>): Request {
+function sumSquares({ exchanges, sums }: { readonly exchanges: Exchanges; readonly sums: NumericArray }): Request {
   return exchanges.comm.start({ kind: 'allReduce', data: sums, op: 'sum' }, { waitsAtOnce: true, phase: 'norm' })
 }
 
@@ -118,6 +142,7 @@ export const clip: InstructionRule<Clip, WorkingRank> = {
   fields: {},
   activity: 'compute',
   perform(_, rank) {
+    if (rank.algebra) return clipOnDevice(rank, rank.algebra)
     if (rank.sharesNorm) return clipTogether(rank)
     clipGradient(rank.kernels, rank.flat('gradients'), rank.job.layout, rank.job)
   },

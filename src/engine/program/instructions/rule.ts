@@ -7,6 +7,7 @@ import type { RankTask } from '../../../fabric/launch.ts'
 import type { Kernels } from '../../../base/kernels/kernels.ts'
 import type { F32, F64, I32, NumericArray } from '../../../base/memory/dtype.ts'
 import type { CodecSpec } from '../../compression/table.ts'
+import type { DeviceAlgebra } from '../../device/device-algebra.ts'
 import type { DiskTable } from '../../disk/disk-table.ts'
 import type { OverlapQueue } from '../../exchange/overlap.ts'
 import type { StoreClocks } from '../../parameter-server/store-clocks.ts'
@@ -61,6 +62,8 @@ export interface WorkingRank extends AnyRank {
   readonly clock: StepClock
   readonly frames: { readonly number: number; begin(batch: Batch, step: number): void }
   readonly store: StoreClient | undefined
+  /** Computes in the place of `kernels` if the arrays stay on a device. */
+  readonly algebra: DeviceAlgebra | undefined
   /** The arrays that their last `combine` changed. */
   readonly news: Set<string>
   /** Whether clipping needs the norm of a gradient that is sharded over several ranks. */

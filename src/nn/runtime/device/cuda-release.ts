@@ -19,7 +19,7 @@ export interface CudaRelease {
 
 /** After a change of the wheels, change `folder` too, so that several versions of tutti can share a cache. */
 export const cudaRelease: CudaRelease = {
-  folder: 'gpu/xla-0.12.2-cuda-13.5-cudnn-9.30',
+  folder: 'gpu/xla-0.12.2-cuda-13.5-cudnn-9.30-nccl-2.32',
   plugin: 'jax_plugins/xla_cuda13/xla_cuda_plugin.so',
   wheels: [
     {
@@ -65,6 +65,15 @@ export const cudaRelease: CudaRelease = {
         'nvidia/cudnn/lib/libcudnn_heuristic.so.9': 98_573_041,
         'nvidia/cudnn/lib/libcudnn_ops.so.9': 35_663_697,
         'nvidia_cudnn_cu13-9.30.0.48.dist-info/licenses/LICENSE': 29_574,
+      },
+    },
+    {
+      name: 'nvidia_nccl_cu13-2.32.7-py3-none-manylinux_2_27_x86_64.whl',
+      sha256: 'aeb74cd018c1825f5bd5a7c3420a288c648001368b85ac3c5569aa4e7658d4ca',
+      sizeBytes: 206_591_681,
+      files: {
+        'nvidia/nccl/lib/libnccl.so.2': 198_673_000,
+        'nvidia_nccl_cu13-2.32.7.dist-info/licenses/License.txt': 1895,
       },
     },
     {

@@ -1,4 +1,5 @@
 /** Counts what one worker moves to its device and back, and tells the user about the device. */
+import { present } from '../../../base/present.ts'
 import { median } from '../../../base/quantile.ts'
 import { sumOf } from '../../../base/sums.ts'
 import { formatSeconds } from '../../../base/text/format.ts'
@@ -17,6 +18,8 @@ export interface DeviceSummary {
   /** The median over the first 100 steps of one worker, without the first step, evaluations and checkpoints. */
   readonly uploadedBytesPerStep: number
   readonly downloadedBytesPerStep: number
+  /** Present if the workers have exchanged their arrays from device to device. */
+  readonly exchange?: 'device'
   /** The most memory that arrays have needed at once on the GPU of the first worker. */
   readonly peakBytes?: number
 }
@@ -42,6 +45,7 @@ export class DeviceLog {
   #preparingSeconds = 0
   /** The bytes of the current step. */
   bytes = { uploaded: 0, downloaded: 0 }
+  exchange: DeviceSummary['exchange']
 
   /** @param tell - Shows a line to the user. Only one worker of a run has it */
   constructor(device: Device, tell?: (message: string) => void) {
@@ -100,7 +104,15 @@ export class DeviceLog {
     const usual = (kind: 'uploaded' | 'downloaded'): number => Math.round(median(steps.map((step) => step[kind])))
     const bytes = { uploadedBytesPerStep: usual('uploaded'), downloadedBytesPerStep: usual('downloaded') }
     const peak = memory && { peakBytes: memory.peakBytes }
-    return { name, plugin: plugin.file, isSoftware: !plugin.isCuda, gradientError: this.#error, ...bytes, ...peak }
+    return {
+      name,
+      plugin: plugin.file,
+      isSoftware: !plugin.isCuda,
+      gradientError: this.#error,
+      ...bytes,
+      ...peak,
+      ...present({ exchange: this.exchange }),
+    }
   }
 
   get #error(): number {

@@ -22,6 +22,20 @@ const elementTypeOf = (array: HostArray): number => (array instanceof Float32Arr
 const readOnlyDuringCall = 0
 const executeOptions = BigUint64Array.from(struct(...new Array<number>(12).fill(0)) as number[], BigInt)
 
+/** A view must have a native function to call when it is freed, although there is nothing to do. */
+let doNothing: bigint | undefined
+
+/** With 32 unfinished programs, XLA blocks its caller, who could then not notice a lost worker. */
+const mostRunning = 30
+
+/** Waits for a device whose work depends on other workers, who may be lost. */
+export interface Watch {
+  /** Returns when `isReady` does. @throws only after it has made the device give up that work */
+  until(isReady: () => boolean): void
+  /** Makes the device give up that work. */
+  close(): void
+}
+
 export const programOf = (code: string): Field => struct(...text(code), ...text('mlir'))
 
 export class Device {
@@ -32,6 +46,10 @@ export class Device {
   readonly hardwareId: number
   /** The compute capability, such as 9 for an H200. It is 0 for a software device. */
   readonly capability: number
+  /** Present during a run that exchanges arrays on the device. */
+  watch: Watch | undefined
+  /** The events of the last programs of a watched run. */
+  readonly #running: bigint[] = []
   readonly #client: bigint
   readonly #device: bigint
   readonly #id: number
@@ -98,7 +116,16 @@ export class Device {
 
   /** The caller frees the results, and also the inputs whose memory they have taken over. */
   run(loaded: Loaded, inputs: BigUint64Array, outputs: BigUint64Array): void {
+    if (this.#running.length === mostRunning) this.#wait(this.#running.shift()!)
     this.plugin.call('execute', loaded, executeOptions, [inputs], 1, inputs.length, [outputs], 0, 0)
+    if (this.watch && outputs.length > 0) this.#running.push(this.plugin.call('readyEvent', outputs[0], 0)[1])
+  }
+
+  /** Makes the device give up the work that depends on other workers, and ends the watch. */
+  endWatch(): void {
+    this.watch?.close()
+    this.watch = undefined
+    for (const event of this.#running.splice(0)) this.plugin.call('destroyEvent', event)
   }
 
   upload(from: HostArray): DeviceArray {
@@ -112,15 +139,42 @@ export class Device {
   /** Starts a download. The array may be freed at once. @returns the function that waits for it, which must be called exactly once */
   download(array: DeviceArray, into: HostArray): () => void {
     const event = this.plugin.call('download', array, 0, into, into.byteLength, 0)[4]
-    return () => this.plugin.wait(event)
+    return () => this.#wait(event)
   }
 
   /** Waits until the device has computed an array. */
   finish(array: DeviceArray): void {
-    this.plugin.wait(this.plugin.call('readyEvent', array, 0)[1])
+    this.#wait(this.plugin.call('readyEvent', array, 0)[1])
   }
 
   free(array: DeviceArray): void {
     this.plugin.call('destroyBuffer', array)
+  }
+
+  /** Makes a stream of CUDA wait for an array. @returns its address, at which that stream may change it */
+  lend(array: DeviceArray, stream: bigint): bigint {
+    this.plugin.callOnStream('waitOnStream', stream, array)
+    return this.plugin.call('addressOf', array, 0)[1]
+  }
+
+  /** One of the few streams that {@link view} accepts. */
+  readyStream(): bigint {
+    return this.plugin.callOnStream('readyStream', this.#device, 0n)[1]
+  }
+
+  /** An array that does not own its memory. Programs that read it wait for all that is on the stream by now. */
+  view(address: bigint, like: HostArray, length: number, stream: bigint): DeviceArray {
+    doNothing ??= koffi.load(null).func('void *dlsym(void *library, const char *name)')(null, 'getpid') as bigint
+    const shape = [[length], 1, elementTypeOf(like), 0]
+    return this.plugin.call('view', this.#client, address, ...shape, this.#device, doNothing, 0, stream, 0)[10]
+  }
+
+  #wait(event: bigint): void {
+    try {
+      this.watch?.until(() => this.plugin.call('isEventReady', event, 0)[1] !== 0n)
+    } finally {
+      // Even after a loss, a download must not write into memory that the next run uses.
+      this.plugin.wait(event)
+    }
   }
 }

@@ -73,7 +73,7 @@ export function librariesBeside(plugin: string, name: string): string[] {
   const ofPip = matching(join(dirname(plugin), '../../nvidia'), /./).map((folder) => join(folder, 'lib'))
   const ofConda = join(dirname(plugin), '../../../..')
   // An environment may also have the libraries of another CUDA, for PyTorch.
-  const version = name.startsWith('cudnn') ? '\\d+' : `${cudaMajorOf(plugin)}(\\.\\d+)?`
+  const version = /^(cudnn|nccl)/.test(name) ? '\\d+' : `${cudaMajorOf(plugin)}(\\.\\d+)?`
   const pattern = new RegExp(`^lib${name}\\.so\\.${version}$`)
   const files = ofPip.flatMap((folder) => matching(folder, pattern))
   return files.length === 0 && existsSync(join(ofConda, '../conda-meta')) ? matching(ofConda, pattern) : files

@@ -6,25 +6,52 @@ import type { F32 } from '../../../base/memory/dtype.ts'
 import { closedWithRun } from '../../../base/memory/run-scope.ts'
 import type { Device, DeviceArray, HostArray, Loaded } from './device.ts'
 import { DeviceLog } from './device-log.ts'
-import { type Moved, Transfers } from './transfers.ts'
+import { isInside, overlap, tilesOf } from './tiles.ts'
+import { type Incoming, type Moved, Transfers } from './transfers.ts'
 
 /** One view of the host's memory, and its array on the device. */
 export interface Copy extends Moved {
   isKept: boolean
   isPadded: boolean
+  /** It belongs to a kept array of the kind `value`. */
+  isValue: boolean
+  /** The exchange whose result it still needs. It has no array until then. */
+  expected: Expected | undefined
   /** The device has newer values than the host. */
   isAhead: boolean
   /** The other views that share some of its memory, such as the rows of one micro-batch. */
   readonly overlapping: Copy[]
 }
 
+/**
+ * `parameters`: each view begins on a new cache line. `value`: the array has room for the largest of several tensors, and the rest of an
+ * older one does not matter once a shorter one has replaced its start.
+ */
+type Kind = 'parameters' | 'value'
+
 interface Kept {
   readonly host: HostArray
-  readonly isPadded: boolean
+  readonly kind: Kind | undefined
 }
 
-const overlap = (a: HostArray, b: HostArray): boolean =>
-  a.buffer === b.buffer && a.byteOffset < b.byteOffset + b.byteLength && b.byteOffset < a.byteOffset + a.byteLength
+const traitsOf = (kept: Kept | undefined) => ({
+  isKept: kept !== undefined,
+  isPadded: kept?.kind === 'parameters',
+  isValue: kept?.kind === 'value',
+})
+
+interface Expected {
+  readonly host: HostArray
+  readonly copies: readonly Copy[]
+  readonly incoming: Incoming
+  /** The programs that have started since the exchange. */
+  runs: number
+}
+
+const isOnDevice = ({ array, isAhead }: Copy): boolean => array !== undefined || isAhead
+
+/** An exchange runs beside this many programs. More would keep the whole gradients of many layers of a sharded model. */
+const mostRunsBeside = 2
 
 export class Mirror {
   readonly device: Device
@@ -36,6 +63,7 @@ export class Mirror {
   readonly #kept = new Set<Kept>()
   /** The arrays that two copies share. */
   readonly #shared = new Set<DeviceArray>()
+  readonly #expected = new Set<Expected>()
   /** The late downloads that nothing has waited for yet, and the arrays into which the device still writes. */
   readonly #downloads = new Map<() => void, HostArray>()
   /** The tests of the programs that have run since the host last read a result. */
@@ -51,20 +79,42 @@ export class Mirror {
     closedWithRun(this)
   }
 
-  /**
-   * Keeps all views of an array on the device.
-   * @param isPadded - The views are parameters, each of which begins on a new cache line
-   * @returns the function that takes them back, and ends that
-   */
-  keep(host: HostArray, isPadded = false): () => void {
-    const kept = { host, isPadded }
+  /** Keeps all views of an array on the device. @returns the function that takes them back, and ends that */
+  keep(host: HostArray, kind?: Kind): () => void {
+    const kept = { host, kind }
     this.#kept.add(kept)
-    for (const copy of this.#within(host)) Object.assign(copy, { isKept: true, isPadded })
+    for (const copy of this.#within(host)) Object.assign(copy, traitsOf(kept))
     return () => {
       this.#kept.delete(kept)
       for (const copy of this.#within(host)) copy.isKept = false
       this.takeBack(host)
     }
+  }
+
+  keeps(host: HostArray): boolean {
+    return this.#keptAt(host) !== undefined
+  }
+
+  /** A new array of `length` elements, with the newest values of a kept view from `start` on. The caller frees it. */
+  assemble(host: HostArray, length = host.length, start = 0): DeviceArray {
+    const tiles = host.length === 0 ? [] : (tilesOf(host, this.#within(host).filter(isOnDevice)) ?? this.#partsOf(host))
+    this.#arraysOf(tiles)
+    return this.#transfers.join(tiles, host, length, start)
+  }
+
+  /**
+   * Replaces a kept view by the result of an exchange. The device waits for that only when it needs it, and the host never does.
+   * @param isWhole - The view is a whole tensor
+   */
+  expect(host: HostArray, incoming: Incoming, isWhole: boolean): void {
+    const copies = this.#partsOf(host)
+    const expected = { host, copies, incoming, runs: 0 }
+    for (const copy of copies) this.#saveRests(copy, isWhole)
+    for (const copy of copies) {
+      this.#setNewer(copy, undefined)
+      copy.expected = expected
+    }
+    this.#expected.add(expected)
   }
 
   /** Lets the host read and write an array until the next run. */
@@ -106,6 +156,7 @@ export class Mirror {
   copy(from: F32, into: F32): void {
     const target = this.copyOf(into)
     this.#release(target.overlapping)
+    // The target may still share the array of the source.
     this.#drop(target)
     const [array] = this.#arraysOf([this.copyOf(from)])
     this.#shared.add(array)
@@ -126,9 +177,7 @@ export class Mirror {
     const isSame = ({ byteOffset, length }: HostArray): boolean => byteOffset === host.byteOffset && length === host.length
     const known = overlapping.find((copy) => isSame(copy.host) && copy.isNarrow === isNarrow)
     if (known) return known
-    const kept = [...this.#kept].find((each) => overlap(each.host, host))
-    const state = { array: undefined, isKept: kept !== undefined, isPadded: kept?.isPadded === true, isAhead: false }
-    const copy = { host, isNarrow, overlapping, ...state }
+    const copy = { host, isNarrow, overlapping, array: undefined, expected: undefined, isAhead: false, ...traitsOf(this.#keptAt(host)) }
     for (const other of overlapping) other.overlapping.push(copy)
     this.#copies.getOrInsertComputed(host.buffer, () => []).push(copy)
     return copy
@@ -144,16 +193,13 @@ export class Mirror {
     const replaced = written.filter((copy) => !needed.has(copy))
     const all = [...read, ...replaced]
     return () => {
+      for (const expected of this.#expected) if (expected.runs++ === mostRunsBeside) this.#receive(expected)
       inputs.set(this.#arraysOf(read))
-      for (const { overlapping } of written) if (overlapping.length > 0) this.#download(overlapping)
+      for (const copy of written) this.#saveRests(copy, true)
       // The old results are freed first, so that they and the new ones do not need memory at the same time.
       for (const copy of replaced) this.#drop(copy)
       this.device.run(program, inputs, results)
-      for (const [at, copy] of written.entries()) {
-        for (const other of copy.overlapping) this.#drop(other)
-        this.#drop(copy)
-        this.#setNewer(copy, results[at])
-      }
+      for (const [at, copy] of written.entries()) this.#setNewer(copy, results[at])
       if (verify) this.#unverified.add(verify)
       this.#release(all.filter(({ isKept }) => !isKept))
     }
@@ -166,9 +212,12 @@ export class Mirror {
 
   /** Frees all arrays on the device, without a download. */
   async close(): Promise<void> {
+    this.device.endWatch()
     // Only a run that has failed leaves downloads behind, and it has already reported why.
     const waits = Array.from(this.#downloads.keys(), (wait) => Promise.try(wait))
     this.#downloads.clear()
+    for (const { incoming } of this.#expected) this.device.free(incoming.array)
+    this.#expected.clear()
     for (const copy of [...this.#copies.values()].flat()) this.#drop(copy)
     this.#transfers.close()
     await Promise.allSettled(waits)
@@ -178,14 +227,51 @@ export class Mirror {
     return this.#copies.get(host.buffer)?.filter((copy) => overlap(copy.host, host)) ?? []
   }
 
+  #keptAt(host: HostArray): Kept | undefined {
+    return this.#kept.values().find((each) => overlap(each.host, host))
+  }
+
+  /** The copies of the parameters that make up a view, or else its own copy. */
+  #partsOf(host: HostArray): Copy[] {
+    const inside = this.#within(host).filter((copy) => !copy.isValue && isInside(copy.host, host))
+    return tilesOf(host, inside) ?? [this.copyOf(host)]
+  }
+
   #arraysOf(copies: readonly Copy[]): DeviceArray[] {
     const missing = [...new Set(copies.filter(({ array }) => array === undefined))]
-    this.#download(missing.flatMap(({ overlapping }) => overlapping))
-    this.#transfers.upload(missing)
+    for (const copy of missing) this.#receive(copy.expected)
+    for (const copy of missing) copy.array ??= this.#fromOthers(copy)
+    const uploaded = missing.filter(({ array }) => array === undefined)
+    this.#download(uploaded.flatMap(({ overlapping }) => overlapping))
+    this.#transfers.upload(uploaded)
     return copies.map(({ array }) => array!)
   }
 
-  #setNewer(copy: Copy, array: DeviceArray): void {
+  /** Cuts or joins the newer values of other views on the device. Undefined if they do not cover the copy. */
+  #fromOthers({ host, overlapping, isNarrow }: Copy): DeviceArray | undefined {
+    const newer = isNarrow ? [] : overlapping.filter(({ isAhead }) => isAhead)
+    const tiles = tilesOf(host, newer)
+    if (tiles === undefined) return undefined
+    for (const tile of tiles) this.#receive(tile.expected)
+    return this.#transfers.join(tiles, host)
+  }
+
+  #receive(expected: Expected | undefined): void {
+    if (expected === undefined) return
+    for (const copy of expected.copies) copy.expected = undefined
+    if (this.#expected.delete(expected)) this.#transfers.receive(expected.copies, expected.host, expected.incoming)
+  }
+
+  /** Downloads the views that are about to be overwritten only in part. */
+  #saveRests({ host, overlapping, isValue }: Copy, isWhole: boolean): void {
+    const isReplaced = (other: Copy): boolean =>
+      isInside(other.host, host) || (isValue && isWhole && other.host.byteOffset === host.byteOffset)
+    if (overlapping.length > 0) this.#download(overlapping.filter((other) => !isReplaced(other)))
+  }
+
+  #setNewer(copy: Copy, array: DeviceArray | undefined): void {
+    for (const other of copy.overlapping) this.#drop(other)
+    this.#drop(copy)
     copy.array = array
     copy.isAhead = true
     if (this.#spoilsStale) copy.host.fill(Number.NaN)
@@ -200,6 +286,7 @@ export class Mirror {
   #download(copies: readonly Copy[]): void {
     if (!copies.some(({ isAhead }) => isAhead)) return
     const ahead = [...new Set(copies.filter(({ isAhead }) => isAhead))]
+    for (const copy of ahead) this.#receive(copy.expected)
     this.#transfers.download(ahead)
     for (const copy of ahead) copy.isAhead = false
     this.#verify()
@@ -215,6 +302,7 @@ export class Mirror {
   }
 
   #drop(copy: Copy): void {
+    this.#receive(copy.expected)
     if (copy.array !== undefined && !this.#shared.delete(copy.array)) this.device.free(copy.array)
     copy.array = undefined
     copy.isAhead = false

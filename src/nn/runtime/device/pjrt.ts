@@ -20,6 +20,7 @@ const entries = {
   initialise: 3,
   attributes: 4,
   destroyEvent: 5,
+  isEventReady: 6,
   awaitEvent: 8,
   createClient: 10,
   devices: 16,
@@ -40,10 +41,17 @@ const entries = {
   destroyBuffer: 58,
   download: 70,
   readyEvent: 72,
+  addressOf: 76,
   createTopology: 82,
   compileAhead: 89,
+  view: 93,
   plannedMemory: 96,
 } as const
+
+/** The functions of the extension for streams, which only the plugins of GPUs have. */
+const streamExtension = { type: 3, entries: ['readyStream', 'waitOnStream'] } as const
+
+type Entry = keyof typeof entries | (typeof streamExtension.entries)[number]
 
 /** The table begins with its size, its extensions, and a struct of three words that ends with the version. */
 const headWords = 5
@@ -100,10 +108,12 @@ export class Plugin {
   readonly version: string
   /** Whether it is NVIDIA's plugin. Otherwise it computes on the CPU. */
   readonly isCuda: boolean
+  /** Whether other code on a device can wait for its arrays, and they for that code. */
+  readonly hasStreams: boolean
   readonly #scratch = new BigUint64Array(scratchWords)
   readonly #results = this.#scratch.subarray(2)
   readonly #scratchAddress: bigint
-  readonly #functions: Readonly<Record<keyof typeof entries, (fields: bigint) => bigint | null>>
+  readonly #functions: Readonly<Record<Entry, (fields: bigint) => bigint | null>>
 
   /** @throws {BackendError} BACKEND if the file is no plugin, or has an unknown version */
   constructor(file: string) {
@@ -118,9 +128,10 @@ export class Plugin {
     }
     const addresses = wordsAt(table, headWords + Math.max(...Object.values(entries)) + 1).slice(headWords)
     const signature = koffi.proto('void *(void *fields)')
-    this.#functions = Object.fromEntries(
-      Object.entries(entries).map(([name, at]) => [name, koffi.decode(addresses[at], signature)]),
-    ) as never
+    const ofStreams = streamFunctions(table)
+    const all = [...Object.entries(entries).map(([name, at]) => [name, addresses[at]] as const), ...ofStreams]
+    this.#functions = Object.fromEntries(all.map(([name, address]) => [name, koffi.decode(address, signature)])) as never
+    this.hasStreams = ofStreams.length > 0
     this.call('initialise')
     const [list, count] = this.call('attributes', 0, 0)
     this.isCuda = namedValues(list, count).has('cuda_version')
@@ -131,8 +142,19 @@ export class Plugin {
    * @throws {MemoryError} if the device is full; {@link BackendError} for all other failures
    */
   call(entry: keyof typeof entries, ...fields: readonly Field[]): BigUint64Array {
-    const error = this.#attempt(entry, fields)
-    if (error === null) return this.#results
+    this.#throwIf(this.#attempt(entry, fields))
+    return this.#results
+  }
+
+  /** Like {@link call}, for the structs of the extension for streams, which have no field for further extensions. */
+  callOnStream(entry: (typeof streamExtension.entries)[number], first: bigint, second: bigint): BigUint64Array {
+    this.#scratch.set([24n, first, second])
+    this.#throwIf(this.#functions[entry](this.#scratchAddress))
+    return this.#scratch.subarray(1)
+  }
+
+  #throwIf(error: bigint | null): void {
+    if (error === null) return
     this.#attempt('errorMessage', [error, 0, 0])
     const message = textAt(this.#results[1], this.#results[2])
     this.#attempt('errorCode', [error, 0])
@@ -173,6 +195,15 @@ export class Plugin {
     }
     return next
   }
+}
+
+/** Each extension begins with its size, its type and the next extension. Its functions follow. */
+function streamFunctions(table: bigint): (readonly [Entry, bigint])[] {
+  for (let extension = wordsAt(table, 2)[1]; extension !== 0n; extension = wordsAt(extension, 3)[2]) {
+    if (BigInt.asIntN(32, wordsAt(extension, 2)[1]) !== BigInt(streamExtension.type)) continue
+    return streamExtension.entries.map((name, at) => [name, wordsAt(extension, 4 + at)[3 + at]])
+  }
+  return []
 }
 
 function tableOf(file: string): bigint {

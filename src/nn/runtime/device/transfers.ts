@@ -2,7 +2,7 @@
 import { compileOnce } from './compile-once.ts'
 import type { Device, DeviceArray, HostArray, Loaded } from './device.ts'
 import type { DeviceLog } from './device-log.ts'
-import { HloBuilder } from './hlo/builder.ts'
+import { type Element, HloBuilder } from './hlo/builder.ts'
 
 export interface Moved {
   readonly host: HostArray
@@ -13,7 +13,7 @@ export interface Moved {
   array: DeviceArray | undefined
 }
 
-const lineBytes = 64
+export const lineBytes = 64
 /** A joined array exists twice on the device for a moment. Fewer arrays than `fewest` do not repay the program that joins them. */
 const joined = { fewest: 4, mostBytes: 2 ** 26 }
 
@@ -44,23 +44,49 @@ function spanOf(group: readonly Moved[]): HostArray {
     : new Float32Array(host.buffer as ArrayBuffer, host.byteOffset, (endOf(group.at(-1)!) - host.byteOffset) / 4)
 }
 
-/** The start and the length of each array within the span of its group. */
-type Places = readonly (readonly [start: number, length: number])[]
+/** Some arrays as the parts of a longer one. The first and the last part may reach beyond it. */
+interface Whole {
+  readonly length: number
+  readonly element: Element
+  readonly places: readonly (readonly [start: number, length: number])[]
+}
+
+/** @param start - The position of `host` in the whole */
+function wholeOf(parts: readonly Moved[], host: HostArray, length = host.length, start = 0): Whole {
+  const places = parts.map((part) => [start + (part.host.byteOffset - host.byteOffset) / 4, part.host.length] as const)
+  return { length, element: host instanceof Int32Array ? 'i32' : 'f32', places }
+}
 
 const programs = {
-  join(hlo: HloBuilder, places: Places): string[] {
-    const parts = places.map(([start, length], at) => {
-      const gap = (places[at + 1]?.[0] ?? start + length) - start - length
-      return hlo.pad(hlo.argument({ shape: [length], element: 'f32' }), [0], [gap])
+  join(hlo: HloBuilder, { length, element, places }: Whole): string[] {
+    const zero = hlo.scalar(0, element)
+    if (places.length === 0) return [hlo.spread(zero, [length])]
+    const parts = places.map(([start, count], at) => {
+      const gap = (places[at + 1]?.[0] ?? length) - start - count
+      return hlo.pad(hlo.argument({ shape: [count], element }), [at === 0 ? start : 0], [gap], [0], zero)
     })
     return [hlo.concat(parts, 0)]
   },
-  split(hlo: HloBuilder, places: Places): string[] {
-    const [start, length] = places.at(-1)!
-    const whole = hlo.argument({ shape: [start + length], element: 'f32' })
-    return places.map(([from, count]) => hlo.slice(whole, 0, from, from + count))
+  split(hlo: HloBuilder, { length, element, places }: Whole): string[] {
+    const whole = hlo.argument({ shape: [length], element })
+    return places.map(([start, count]) => hlo.slice(whole, 0, start, start + count))
   },
-  narrow: (hlo: HloBuilder, [[, length]]: Places): string[] => [hlo.narrow(hlo.argument({ shape: [length], element: 'f32' }))],
+  /** The second argument owns the memory of the first. It is not read, but lives until the program has ended. */
+  splitView(hlo: HloBuilder, whole: Whole): string[] {
+    const parts = programs.split(hlo, whole)
+    hlo.argument({ shape: [whole.length], element: whole.element })
+    return parts
+  },
+  narrow: (hlo: HloBuilder, { length }: Whole): string[] => [hlo.narrow(hlo.argument({ shape: [length], element: 'f32' }))],
+}
+
+/** An array into which other code on the device still writes, and which replaces some of the host's memory from `start` on. */
+export interface Incoming {
+  readonly array: DeviceArray
+  readonly length: number
+  readonly start: number
+  /** A view of the array for programs, which waits for that code. */
+  view(): DeviceArray
 }
 
 export class Transfers {
@@ -85,18 +111,33 @@ export class Transfers {
         continue
       }
       using _whole = this.#freed(whole)
-      for (const [at, part] of this.#run(isNarrow ? 'narrow' : 'split', group, [whole]).entries()) group[at].array = part
+      for (const [at, part] of this.#run(isNarrow ? 'narrow' : 'split', wholeOf(group, span), [whole]).entries()) group[at].array = part
     }
   }
 
   download(all: readonly Moved[]): void {
     for (const group of groupsOf(all)) {
-      const [span, parts] = [spanOf(group), group.map(({ array }) => array!)]
-      const [whole] = group.length === 1 ? parts : this.#run('join', group, parts)
+      const span = spanOf(group)
+      const whole = group.length === 1 ? group[0].array! : this.join(group, span)
       using _whole = group.length === 1 ? undefined : this.#freed(whole)
       this.#device.download(whole, span)()
       this.#log.bytes.downloaded += span.byteLength
     }
+  }
+
+  /** A new array of `length` elements, with the values of `host` from `start` on. Whatever the parts do not cover is 0. */
+  join(parts: readonly Moved[], host: HostArray, length?: number, start?: number): DeviceArray {
+    const arrays = parts.map(({ array }) => array!)
+    return this.#run('join', wholeOf(parts, host, length, start), arrays)[0]
+  }
+
+  /** Sets the `array` of each part of `host`, and frees the incoming array. */
+  receive(parts: readonly Moved[], host: HostArray, incoming: Incoming): void {
+    using _owner = this.#freed(incoming.array)
+    const view = incoming.view()
+    using _view = this.#freed(view)
+    const whole = wholeOf(parts, host, incoming.length, incoming.start)
+    for (const [at, part] of this.#run('splitView', whole, [view, incoming.array]).entries()) parts[at].array = part
   }
 
   close(): void {
@@ -108,13 +149,12 @@ export class Transfers {
     return { [Symbol.dispose]: () => this.#device.free(array) }
   }
 
-  #run(kind: keyof typeof programs, group: readonly Moved[], inputs: readonly DeviceArray[]): DeviceArray[] {
-    const places: Places = group.map(({ host }) => [(host.byteOffset - group[0].host.byteOffset) / 4, host.length])
-    const loaded = this.#loaded.getOrInsertComputed(`${kind} ${places.join()}`, () => {
+  #run(kind: keyof typeof programs, whole: Whole, inputs: readonly DeviceArray[]): DeviceArray[] {
+    const loaded = this.#loaded.getOrInsertComputed(`${kind} ${whole.length} ${whole.element} ${whole.places.join()}`, () => {
       const hlo = new HloBuilder()
-      return compileOnce(this.#device, hlo.text(programs[kind](hlo, places)), () => this.#log.beginCompiling()).loaded
+      return compileOnce(this.#device, hlo.text(programs[kind](hlo, whole)), () => this.#log.beginCompiling()).loaded
     })
-    const results = new BigUint64Array(kind === 'split' ? group.length : 1)
+    const results = new BigUint64Array(kind === 'join' ? 1 : whole.places.length)
     this.#device.run(loaded, BigUint64Array.from(inputs), results)
     return [...results]
   }

@@ -6,6 +6,7 @@
  *   results     outputs … │ ids out of range
  */
 import { sumOf } from '../../../../base/sums.ts'
+import { edgePrefix } from '../../../graph/graph.ts'
 import { summedPrefix } from '../../../graph/transforms/micro.ts'
 import type { TensorInfo } from '../../executable.ts'
 import { elementOf, type HloBuilder, type Lookup } from './builder.ts'
@@ -43,8 +44,9 @@ export class Signature {
     const replaced = (name: string): string => (name.startsWith(nextPrefix) ? name.slice(nextPrefix.length) : summedPrefix + name)
     const reusing = new Map(outputs.map(({ name }, at) => [replaced(name), at]))
     const stored = (tensor: TensorInfo): Argument => ({ ...tensor, isNarrow: narrow.has(tensor.name) })
-    // Everything that may stay on the device has a prefix.
-    const small = all.filter(({ name, length }) => !name.includes(':') && length <= largestFed)
+    // The subgraphs of a cut step share their batch on the device. Everything else that may stay there has a prefix.
+    const isCut = [...all, ...outputs].some(({ name }) => name.startsWith(edgePrefix))
+    const small = isCut ? [] : all.filter(({ name, length }) => !name.includes(':') && length <= largestFed)
     const lengthOf = (tensors: readonly TensorInfo[]): number => sumOf(tensors.map(({ length }) => length))
     const inputs = all.filter((input) => !small.includes(input)).map((input) => ({ ...stored(input), isReused: reusing.has(input.name) }))
     const fed = small.map((input, at) => ({ ...input, start: lengthOf(small.slice(0, at)) }))
