@@ -2,6 +2,7 @@
 import { type FabricName, usesMpi } from './launch.ts'
 import type { HostSlots } from './mpi/host-list.ts'
 import { allocatedSlots, hostfileOf, withoutHosts } from './mpi/named-hosts.ts'
+import { allocatedGpus } from './mpi/slurm-gpus.ts'
 
 export interface HostChoice {
   readonly fabric?: FabricName | undefined
@@ -11,9 +12,10 @@ export interface HostChoice {
   readonly hostsFrom?: string | undefined
   readonly mpirunArgs?: readonly string[] | undefined
   readonly reproducible?: boolean | undefined
+  readonly device?: 'cpu' | 'gpu' | undefined
 }
 
-/** Whether there are hosts, but no fabric. A name without slots then means all cores of its host. */
+/** Whether there are hosts, but no fabric. A name without slots then means all cores of its host, or all GPUs. */
 export function hasOnlyHosts({ fabric, hosts, hostsFrom }: HostChoice): boolean {
   return fabric === undefined && (Boolean(hosts?.length) || hostsFrom !== undefined)
 }
@@ -25,11 +27,12 @@ export function fabricOf(options: HostChoice): FabricName {
 }
 
 /** The nodes of the Slurm allocation, if tutti starts the workers there and the options select no hosts. Otherwise it is empty. */
-export function allocationOf({ fabric, hosts, hostsFrom, mpirunArgs = [] }: HostChoice): readonly HostSlots[] {
+export function allocationOf({ fabric, hosts, hostsFrom, mpirunArgs = [], device }: HostChoice): readonly HostSlots[] {
   const isRank = 'OMPI_COMM_WORLD_SIZE' in process.env || 'PMIX_RANK' in process.env
   if (!usesMpi(fabric) || isRank || !Array.isArray(mpirunArgs)) return []
   const namesHosts = (hosts ?? hostsFrom ?? hostfileOf(mpirunArgs)) !== undefined || withoutHosts(mpirunArgs).length < mpirunArgs.length
-  return namesHosts ? [] : allocatedSlots()
+  if (namesHosts) return []
+  return device === 'gpu' ? allocatedGpus() : allocatedSlots()
 }
 
 /** Whether tutti chooses the number of workers from the hosts and the job: without a fabric, or with `auto` in an allocation. */

@@ -21,7 +21,7 @@ import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, prepareModelAndRows, type TrainPlan } from './prepare/train-plan.ts'
 import { withResumedModel } from './prepare/resumed-model.ts'
 import { withoutGroups } from './prepare/group-partition.ts'
-import { requireDevice, requireFitsDevice } from './prepare/device.ts'
+import { requireDevice, requireFitsDevice, withWorkersForGpus } from './prepare/device.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 import { bestModel, lastModel, type TrainRun, trainRunOf } from './train-result.ts'
@@ -80,7 +80,7 @@ export async function runTraining(asked: TrainSpec | AgentSpec, options: RunOpti
   if (isAgentSpec(given)) return await trainAgent(given, options)
   requireFitsDevice(given)
   using _passes = shareOutPasses(given.data, given)
-  const spec = given.system === automatic ? await withChosenSystem(given, options) : given
+  const spec = given.system === automatic ? await withChosenSystem(given, options) : await withWorkersForGpus(given)
   const roles = roleSystemOf(spec)
   if (roles) return await trainByRoles(roles, spec, options)
 

@@ -45,16 +45,10 @@ describe.skipIf(lacksPlugins())('exchanges on the devices', () => {
   })
 
   it('keeps dropout, running statistics and the best parameters', async () => {
-    const model = nn.sequential([
-      nn.input([21]),
-      nn.dense(32),
-      nn.batchNorm(),
-      nn.relu(),
-      nn.dropout(0.2),
-      nn.dense(32),
-      nn.relu(),
-      nn.dense(3),
-    ])
+    const model = nn.model('mixed', { x: [21] }, ({ x }) => {
+      const hidden = nn.dropout(nn.relu(nn.batchNorm(nn.dense(x, 32))), 0.2)
+      return nn.dense(nn.relu(nn.dense(hidden, 32)), 3)
+    })
     for (const system of ['fsdp', 'diloco']) {
       const systemOptions = system === 'diloco' ? { innerSteps: 3 } : {}
       const { cpu, gpu } = await expectLikeCpu({ ...small, model, system, systemOptions, keepBest: true, evaluateEvery: 4 })

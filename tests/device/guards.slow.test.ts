@@ -183,6 +183,11 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     expect(stdout, stderr).toMatch(/^device +software device/m)
   })
 
+  it('--workers auto starts one worker for each device', async () => {
+    const { stdout } = await tutti(...`${training} --workers auto --json`.split(' '))
+    expect(JSON.parse(stdout)).toMatchObject({ workers: 2, device: { isSoftware: true } })
+  })
+
   it('tutti doctor names the plugin and each device', async () => {
     expect((await tutti('doctor')).stdout).toMatch(/GPU .*0: software device, 1: software device\s.*interface\s+0\.81/s)
   })
@@ -191,7 +196,6 @@ describe.skipIf(lacksPlugins())('on the device', () => {
     [`${training} --reproducible`, /reproducible does not work on a GPU/],
     [`${training} --driver onednn`, /driver does not work on a GPU/],
     [`${training} --system auto`, /system auto does not work on a GPU/],
-    [`${training} --workers auto`, /workers auto does not work on a GPU/],
     ['run --system km-lloyd --device gpu', /device/],
     ['run --system rl-a2c --steps 2 --device gpu', /device/],
   ])('tutti %s is refused', async (line, message) => {

@@ -18,20 +18,24 @@ SelectTypeParameters=CR_CPU
 SlurmdParameters=config_overrides
 SchedulerParameters=sched_interval=1,batch_sched_delay=0
 MpiDefault=none
+GresTypes=gpu
 ReturnToService=2
 SlurmdTimeout=10
 MinJobAge=3600
 # A requeued job waits this long, in s.
 AuthInfo=cred_expire=5
-NodeName=${nodes.join()} CPUs=4 RealMemory=4000
+NodeName=${nodes.join()} CPUs=4 RealMemory=4000 Gres=gpu:3
 PartitionName=all Nodes=ALL Default=YES State=UP`
 
 /** @param hosts - The controller, and then the nodes */
 export function slurmDaemons(host: string, hosts: readonly string[], isFirstBoot: boolean): string {
   const configure = `echo ${shellWord(configuration(hosts))} >/etc/slurm/slurm.conf
+echo 'Name=gpu File=/dev/nvidia[0-2]' >/etc/slurm/gres.conf
 echo CgroupPlugin=cgroup/v1 >/etc/slurm/cgroup.conf
 echo ${mungeKey} | install -o munge -g munge -m 400 /dev/stdin /etc/munge/munge.key`
   return `${isFirstBoot ? configure : ''}
+# The GPUs are made up.
+for gpu in 0 1 2; do ln -sf null /dev/nvidia$gpu; done
 install -d -o munge -g munge /run/munge
 setpriv --reuid munge --regid munge --init-groups munged --force
 ${host === hosts[0] ? 'slurmctld' : isFirstBoot ? 'slurmd' : 'slurmd -b'}`

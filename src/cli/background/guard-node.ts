@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process'
 import type { DriverFolder } from '../../engine/records/driver-folder.ts'
 import { log } from './supervised-driver.ts'
+import { withoutGpuRequests } from '../../fabric/mpi/slurm-gpus.ts'
 
 const script = `exec >/dev/null 2>&1
 lock=$1 driver=$2
@@ -27,7 +28,10 @@ export function guardNode(folder: DriverFolder): Disposable | undefined {
   if (others < 1 || node === undefined) return undefined
   const place = [`--nodes=${others}`, `--ntasks=${others}`, '--ntasks-per-node=1', `--exclude=${node}`, '--mem=0', '--chdir=/']
   const manner = ['--overlap', '--no-kill', '--kill-on-bad-exit=0', '--wait=0', '--mpi=none', '--export=ALL', '--job-name=tutti-guard']
-  const srun = spawn('srun', [...place, ...manner, '/bin/sh', '-c', script, 'sh', folder.lockPath, node], { stdio: 'ignore' })
+  const srun = spawn('srun', [...place, ...manner, '/bin/sh', '-c', script, 'sh', folder.lockPath, node], {
+    stdio: 'ignore',
+    env: withoutGpuRequests(),
+  })
   const warn = (): void => log(folder, `warning: srun cannot watch node ${node}, so the job will idle if that node is lost`)
   srun.on('error', warn).on('exit', (code) => {
     if (code === 1) warn()

@@ -5,6 +5,7 @@ import { brief, shownText } from '../../base/text/fault-text.ts'
 import { shellWord } from '../../base/text/shell-word.ts'
 import { within } from '../within.ts'
 import { type HostAccess, remoteShell, usesSlurm } from './host-access.ts'
+import { withoutGpuRequests } from '../mpi/slurm-gpus.ts'
 
 /**
  * Runs the scripts that arrive on its input, each after a line with its length. The login shell sees only this line, so it may be csh or
@@ -42,7 +43,7 @@ export class HostShell {
   constructor(name: string | undefined, access: HostAccess, signal?: AbortSignal) {
     const [program, ...args] = loginCommand(name, access)
     // In its own session, ssh cannot ask on the terminal, and Ctrl-C reaches only the driver.
-    const child = spawn(program!, args, { signal, detached: true })
+    const child = spawn(program!, args, { signal, detached: true, env: withoutGpuRequests() })
     this.#child = child
     this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
     this.#ended = new Promise((resolve) => child.on('close', resolve).on('exit', () => setTimeout(resolve, drainMs).unref()))

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { readlinkSync } from 'node:fs'
+import { globSync, readlinkSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { hostname } from 'node:os'
 import { availableCores, machineMemory, readText } from '../../base/memory/machine.ts'
@@ -15,6 +15,7 @@ export interface ProbedHost {
   readonly hostname: string
   readonly port: number
   readonly cores: number
+  readonly gpus: number
   readonly totalBytes: number
   readonly freeBytes: number
   readonly networks: readonly Network[]
@@ -26,6 +27,12 @@ export type Faults = readonly (readonly string[])[]
 
 /** Connection timeout in ms, because a host that drops packets never responds. */
 export const connectMs = 3500
+
+/** Starting NVIDIA's driver would take seconds, also for a run on the CPU. A container has only the files of its own GPUs. */
+function visibleGpus(): number {
+  const chosen = process.env['CUDA_VISIBLE_DEVICES']
+  return chosen === undefined ? globSync('/dev/nvidia[0-9]*').length : chosen.split(',').filter(Boolean).length
+}
 
 /** Listens for the probes of other hosts. */
 export async function openProbe(ports: string | undefined): Promise<ProbedHost & Disposable> {
@@ -46,6 +53,7 @@ export async function openProbe(ports: string | undefined): Promise<ProbedHost &
     hostname: hostname(),
     port: (server.address() as AddressInfo).port,
     cores: availableCores(),
+    gpus: visibleGpus(),
     totalBytes,
     freeBytes,
     networks,

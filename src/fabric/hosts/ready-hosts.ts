@@ -6,7 +6,7 @@ import { type CheckedHost, checkHosts, type HostReport } from './host-check.ts'
 import { errorOfHosts } from './host-problem.ts'
 import { ShellError } from './host-shell.ts'
 
-export type HostSize = Pick<CheckedHost, 'cores' | 'totalBytes'>
+export type HostSize = Pick<CheckedHost, 'cores' | 'gpus' | 'totalBytes'>
 export type HostAnswer = HostSize | { readonly problem: string }
 
 /** Plain data, which another thread can take over. */

@@ -6,6 +6,7 @@ import { endSession } from './leftovers.ts'
 import type { LifelineSpec } from './lifelines.ts'
 import { type MpirunFlags, mpirunFlags } from './mpirun-flags.ts'
 import { exitReport, shellScript } from './shield.ts'
+import { withoutGpuRequests } from './slurm-gpus.ts'
 
 /** Options of {@link Mpirun}. */
 export interface MpirunOptions extends MpirunFlags {
@@ -35,7 +36,7 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   const overlap = process.env['SLURM_JOB_ID'] === undefined ? {} : { SLURM_OVERLAP: '1' }
   const env = {
     ...overlap,
-    ...process.env,
+    ...withoutGpuRequests(),
     TUTTI_MPI_NODE: process.execPath,
     TUTTI_MPI_ENTRY: entry,
     TUTTI_MPI_LIFELINE: JSON.stringify({ ...lifeline, token: undefined }),
@@ -78,9 +79,9 @@ function placed({ hosts, threadsPerProcess, extraArgs }: MpirunOptions): string[
 /** The job has the address of a broker if the workers need it. */
 const secret = /^TUTTI_AMQP_URL$|_(TOKEN|SECRET|PASSWORD|KEY)(_|$)/
 
-/** Passes the variables that locate datasets to all hosts, because a remote shell starts with a new environment. Variables that the user exports stay. */
+/** Passes the variables for datasets and GPUs to all hosts, because a remote shell starts with a new environment. Variables that the user exports stay. */
 function exported(env: NodeJS.ProcessEnv, extraArgs: readonly string[]): string[] {
-  const names = Object.keys(env).filter((name) => /^(TUTTI_\w+|XDG_CACHE_HOME)$/.test(name) && !secret.test(name))
+  const names = Object.keys(env).filter((name) => /^(TUTTI_\w+|XDG_CACHE_HOME|XLA_FLAGS|NCCL_\w+)$/.test(name) && !secret.test(name))
   return names.filter((name) => !extraArgs.some((arg) => arg.split('=')[0] === name)).flatMap((name) => ['-x', name])
 }
 

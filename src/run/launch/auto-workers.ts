@@ -13,7 +13,7 @@ import { memoryOf } from './spread.ts'
 import { isDataset } from '../../data/dataset.ts'
 import { workersOfRows } from '../../data/splits/holders.ts'
 import { usesMpi } from '../../fabric/launch.ts'
-import { fabricOf, choosesOnHosts, hasOpenWorkers } from '../../fabric/host-choice.ts'
+import { fabricOf, choosesOnHosts, hasOpenWorkers, type HostChoice } from '../../fabric/host-choice.ts'
 
 /** The key of an upper limit for `auto` in the options of a run. */
 export const mostWorkers = Symbol('mostWorkers')
@@ -89,7 +89,8 @@ export function withChosenWorkers<Options extends SpreadOptions>(
 }
 
 function withUsefulWorkers<Options extends AutoOptions>(options: Options, job: JobSize | undefined): Options {
-  const bySize = job && !remoteHolders(options) ? job.seconds / leastWorkSeconds : Infinity
+  // The size of a job is its time on the CPU, and GPUs that the user has named should not idle.
+  const bySize = job && !remoteHolders(options) && (options as HostChoice).device !== 'gpu' ? job.seconds / leastWorkSeconds : Infinity
   return { ...options, [usefulWorkers]: Math.min(bySize || 1, job?.parts ?? Infinity, options[usefulWorkers] ?? Infinity) }
 }
 

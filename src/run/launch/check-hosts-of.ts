@@ -7,7 +7,7 @@ import { pickWorkerOptions } from '../../base/worker-option-names.ts'
 import { accessOf, startsDaemons } from '../../fabric/hosts/host-access.ts'
 import { type HostAnswer, type HostSize, knownHosts, readyHosts, usableHosts } from '../../fabric/hosts/ready-hosts.ts'
 import { fabricNames, usesMpi } from '../../fabric/launch.ts'
-import { allocationOf, choosesOnHosts, hasOnlyHosts } from '../../fabric/host-choice.ts'
+import { allocationOf, choosesOnHosts, hasOnlyHosts, type HostChoice } from '../../fabric/host-choice.ts'
 import { type HostEntry, parseOpenHosts } from '../../fabric/mpi/host-list.ts'
 import { startedByMpi } from '../../fabric/mpi/resident.ts'
 import { spreadOptions } from '../options/known-options.ts'
@@ -23,7 +23,9 @@ const [sshPort, firstUserPort] = [22, 1024]
 const portFix = 'the number after a colon counts workers; for a port of ssh, add an alias with Port to ~/.ssh/config'
 
 /** The slots of a host for which the user has given none. */
-export const slotsOn = ({ cores, totalBytes }: HostSize): number => Math.max(1, Math.min(cores, Math.floor(totalBytes / bytesPerSlot)))
+export function slotsOn({ cores, gpus, totalBytes }: HostSize, { device }: HostChoice): number {
+  return Math.max(1, device === 'gpu' ? gpus : Math.min(cores, Math.floor(totalBytes / bytesPerSlot)))
+}
 
 /**
  * Checks the hosts of some options, and sends them what they lack. It only warns of a host without which the run may start.
@@ -79,7 +81,7 @@ export function expectedWorkers(options: WorkerOptions): number | undefined {
   if (!choosesOnHosts(options)) return givenWorkers(options)
   const named = parseOpenHosts(options.hosts).map(({ name, slots }) => {
     const known = knownHosts([name], accessOf(options))?.hosts[0]
-    return { name, slots: slots === 'all' ? (known ? slotsOn(known) : 1) : slots }
+    return { name, slots: slots === 'all' ? (known ? slotsOn(known, options) : 1) : slots }
   })
   return slotsOf([...named, ...allocationOf(options)]) || undefined
 }

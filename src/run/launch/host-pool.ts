@@ -326,7 +326,7 @@ export class HostPool implements Disposable {
       host.upSince = Infinity
     } else {
       host.problem = undefined
-      host.cores = this.chooses ? slotsOn(answer) : answer.cores
+      host.cores = this.chooses ? slotsOn(answer, this.#spec) : answer.cores
       host.probeMs = performance.now() - started
       host.upSince = Math.min(host.upSince, started)
     }

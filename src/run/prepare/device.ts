@@ -2,8 +2,8 @@
 import { ConfigError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { warn } from '../../base/warn.ts'
-import { hasOpenWorkers } from '../../fabric/host-choice.ts'
 import type { Graph } from '../../nn/graph/graph.ts'
+import { choosesWorkers, savedWorkers } from '../launch/auto-workers.ts'
 import type { Spread } from '../launch/spread.ts'
 import { automatic, type TrainSpec } from '../options/spec.ts'
 
@@ -15,7 +15,7 @@ export const foreignOptions = { cpu: ['recompute', 'exchange'], gpu: ['reproduci
 
 /** @throws {ConfigError} if an option cannot work on a GPU */
 export function requireFitsDevice(spec: Partial<TrainSpec>): void {
-  const { device, reproducible, driver, backend, intraOpThreads = 1, costs, system, workers } = spec
+  const { device, reproducible, driver, backend, intraOpThreads = 1, costs, system } = spec
   if (device !== 'gpu' && spec.recompute)
     throw new ConfigError(
       faultText('train: recompute needs a GPU', 'the device gpu', 'cpu', 'leave it out, and save memory with microBatches'),
@@ -30,16 +30,19 @@ export function requireFitsDevice(spec: Partial<TrainSpec>): void {
     [intraOpThreads !== 1, 'intraOpThreads', 'it counts threads of the CPU'],
     [costs === 'measured', 'costs', 'they would be measured on the CPU'],
     [system === automatic, 'system auto', 'it would be chosen for the CPU'],
-    [workers === automatic, 'workers auto', 'it would count the cores'],
   ]
   const [, option, reason] = conflicts.find(([isGiven]) => isGiven) ?? []
-  const fix = option === 'workers auto' ? 'give a number of workers' : 'leave one out'
   if (option)
-    throw new ConfigError(faultText(`train: ${option} does not work on a GPU, because ${reason}`, 'it or the device gpu', 'both', fix))
-  if (hasOpenWorkers(spec))
     throw new ConfigError(
-      faultText('train: tutti cannot count the GPUs of other hosts', 'a number of workers', 'none', 'set --workers to the number of GPUs'),
+      faultText(`train: ${option} does not work on a GPU, because ${reason}`, 'it or the device gpu', 'both', 'leave one out'),
     )
+}
+
+/** Replaces `auto` with one worker for each GPU of this host. A resumed run keeps its number. */
+export async function withWorkersForGpus(spec: TrainSpec): Promise<TrainSpec> {
+  if (spec.device !== 'gpu' || !choosesWorkers(spec) || spec.hosts !== undefined) return spec
+  const { countDevices } = await import('../../nn/runtime/device/open-device.ts')
+  return { ...spec, workers: savedWorkers(spec) ?? countDevices() }
 }
 
 /** @throws {BackendError} BACKEND if an operator has no lowering, or if the workers are on this host and it has no plugin */

@@ -43,8 +43,8 @@ export async function submitJob(
   if (!checked) return
   const settings = checked.settings as CheckedSettings
   const [resuming, spreading] = [resumeFlags(checked), workerFlags(settings, flags, maySpanNodes(flags, options))]
-  // The default folder is named after the system, which depends on the workers.
-  const spread = (checked.hasDefaultFolder && (await check?.(args.toSpliced(1, 0, ...spreading)))) || checked
+  // The added flags may conflict with the user's, and the default folder is named after the system, which depends on the workers.
+  const spread = (await check?.(args.toSpliced(1, 0, ...spreading))) ?? checked
   const { dir } = spread
   await checkTable(settings, output)
   const { text, secrets, omitted } = jobScript(dir, spread.argumentsWith(args, [...resuming, ...spreading]), options)

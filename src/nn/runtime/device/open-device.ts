@@ -12,6 +12,13 @@ const softwareDevices = 2
 const plugins = new Map<string, Plugin>()
 const opened = new Map<string, readonly Device[]>()
 
+const pluginIn = (file: string): Plugin => plugins.getOrInsertComputed(file, () => new Plugin(file))
+
+/** The devices of this host. It reserves no memory on them. @throws as {@link openDevice} */
+export function countDevices(): number {
+  return pluginIn(findPlugin()).isCuda ? countGpus() : softwareDevices
+}
+
 /** @throws {BackendError} BACKEND without a plugin or a GPU */
 export function openDevice({ worker, ofProcess }: DevicePlace): Device {
   const devices = openDevices(ofProcess)
@@ -25,7 +32,7 @@ export function openDevice({ worker, ofProcess }: DevicePlace): Device {
 export function openDevices(workers?: readonly number[]): readonly Device[] {
   const file = findPlugin()
   return opened.getOrInsertComputed(file, () => {
-    const plugin = plugins.getOrInsertComputed(file, () => new Plugin(file))
+    const plugin = pluginIn(file)
     if (plugin.isCuda) requireNvidia(file)
     const settings = plugin.isCuda ? cudaSettings(workers) : { cpu_device_count: softwareDevices }
     const client = pointerOfProcess(file, () => plugin.call('createClient', ...options(settings), 0, 0, 0, 0, 0)[6])
