@@ -32,11 +32,12 @@ describe.skipIf(lacksPlugins() || skipsWithout('test hosts', hasSshHosts))('GPUs
   })
 
   it.each([
-    ['one', '--gres=gpu:2 --nodelist=b', [2]],
+    ['named', '--gres=gpu:2 --nodelist=b', [2]],
     ['unequal', '--nodes 2 --gpus=4 --ntasks-per-node=1', [1, 3]],
+    ['equal', '--nodes 2 --gres=gpu:2', [2, 2]],
   ])('a job on %s nodes gets one worker for each allocated GPU', async (dir, options, expected) => {
     await onLogin(`tutti submit ${options} -- ${training} --out ${dir}`)
-    expect(await onLogin(`tutti runs --follow ${dir}`)).toMatchObject({ code: 0 })
+    expect(await onLogin(`tutti runs --follow ${dir}`)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('srun') })
     expect(Object.values(workersIn(dir)).sort()).toEqual(expected)
   })
 

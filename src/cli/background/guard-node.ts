@@ -26,7 +26,15 @@ export function guardNode(folder: DriverFolder): Disposable | undefined {
   const { SLURM_JOB_NUM_NODES: numNodes = 1, SLURMD_NODENAME: node } = process.env
   const others = Number(numNodes) - 1
   if (others < 1 || node === undefined) return undefined
-  const place = [`--nodes=${others}`, `--ntasks=${others}`, '--ntasks-per-node=1', `--exclude=${node}`, '--mem=0', '--chdir=/']
+  const place = [
+    `--nodes=${others}`,
+    `--ntasks=${others}`,
+    '--ntasks-per-node=1',
+    `--exclude=${node}`,
+    '--mem=0',
+    '--gres=none',
+    '--chdir=/',
+  ]
   const manner = ['--overlap', '--no-kill', '--kill-on-bad-exit=0', '--wait=0', '--mpi=none', '--export=ALL', '--job-name=tutti-guard']
   const srun = spawn('srun', [...place, ...manner, '/bin/sh', '-c', script, 'sh', folder.lockPath, node], {
     stdio: 'ignore',

@@ -14,7 +14,7 @@ import { withoutGpuRequests } from '../mpi/slurm-gpus.ts'
 const scriptLoop = 'while read -r n; do eval "$(dd bs=1 count=$n 2>/dev/null)"; done'
 
 /** Starts a program on one node of the allocation, alongside the running jobs. */
-const inSlurm = ['srun', '--overlap', '--nodes=1', '--ntasks=1', '--mpi=none', '--quiet', '--immediate=5']
+const inSlurm = ['srun', '--overlap', '--nodes=1', '--ntasks=1', '--mpi=none', '--gres=none', '--quiet', '--immediate=5']
 
 /** Maximum time for an answer, in ms. ssh gives up earlier on a host that is down, but some logins are slow. */
 const answerMs = 30_000

@@ -62,6 +62,14 @@ function exceedsAllocation(hosts: readonly string[]): boolean {
   return parseHosts(hosts).some(({ name, slots }) => nodes.some((node) => node.name === name && node.slots < Number(slots)))
 }
 
+/** mpirun would spread the processes that exceed an allocation evenly, whatever the list says. So it is shown a larger one. */
+export function widenedAllocation(hosts: readonly string[] | undefined): Record<string, string> {
+  if (hosts === undefined || !exceedsAllocation(hosts)) return {}
+  const listed = new Map(parseHosts(hosts).map(({ name, slots }) => [name, Number(slots)]))
+  const counts = allocatedSlots().map(({ name, slots }) => Math.max(slots, listed.get(name) || 0))
+  return { SLURM_TASKS_PER_NODE: counts.join(), SLURM_JOB_CPUS_PER_NODE: counts.join() }
+}
+
 /**
  * Returns the flags for mpirun:
  * - No binding, because it would put all threads of a rank on one core.

@@ -4,9 +4,9 @@ import { packageUrl } from '../../base/files/package-url.ts'
 import { beforeExitNow } from '../../base/before-exit.ts'
 import { endSession } from './leftovers.ts'
 import type { LifelineSpec } from './lifelines.ts'
-import { type MpirunFlags, mpirunFlags } from './mpirun-flags.ts'
+import { type MpirunFlags, mpirunFlags, widenedAllocation } from './mpirun-flags.ts'
 import { exitReport, shellScript } from './shield.ts'
-import { withoutGpuRequests } from './slurm-gpus.ts'
+import { withGpusOf } from './slurm-gpus.ts'
 
 /** Options of {@link Mpirun}. */
 export interface MpirunOptions extends MpirunFlags {
@@ -36,7 +36,8 @@ function spawnMpirun(options: MpirunOptions): ChildProcess {
   const overlap = process.env['SLURM_JOB_ID'] === undefined ? {} : { SLURM_OVERLAP: '1' }
   const env = {
     ...overlap,
-    ...withoutGpuRequests(),
+    ...withGpusOf(options.hosts),
+    ...widenedAllocation(options.hosts),
     TUTTI_MPI_NODE: process.execPath,
     TUTTI_MPI_ENTRY: entry,
     TUTTI_MPI_LIFELINE: JSON.stringify({ ...lifeline, token: undefined }),

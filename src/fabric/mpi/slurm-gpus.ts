@@ -4,7 +4,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { sumOf } from '../../base/sums.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import type { HostSlots } from './host-list.ts'
-import { expandNodes } from './named-hosts.ts'
+import { expandNodes, namedHosts } from './named-hosts.ts'
 
 const known = new Map<string, readonly HostSlots[]>()
 
@@ -17,22 +17,36 @@ export function gpusInJob(details: string): HostSlots[] {
   })
 }
 
-/** Slurm's variables describe only the first node, and the others may have other numbers. @throws {ConfigError} if the job has no GPU */
+/** Slurm's variables describe only the first node, and the others may have other numbers. */
+function gpusOfJob(): readonly HostSlots[] {
+  return known.getOrInsertComputed(process.env['SLURM_JOB_ID'] ?? '', (job) => {
+    return gpusInJob(spawnSync('scontrol', ['--details', 'show', 'job', job], { encoding: 'utf8' }).stdout ?? '')
+  })
+}
+
+/** Empty outside a job. @throws {ConfigError} if the job has no GPU */
 export function allocatedGpus(): readonly HostSlots[] {
   const job = process.env['SLURM_JOB_ID']
   if (job === undefined) return []
-  const nodes = known.getOrInsertComputed(job, () => {
-    return gpusInJob(spawnSync('scontrol', ['--details', 'show', 'job', job], { encoding: 'utf8' }).stdout ?? '')
-  })
+  const nodes = gpusOfJob()
   if (nodes.length > 0) return nodes
   const fix = 'ask Slurm for them with --gres=gpu:4, or set --workers'
   throw new ConfigError(faultText(`workers: scontrol shows no GPU for the job ${job}`, 'one for each worker', 'none', fix))
 }
 
-/** srun takes these variables of a job as its own options. A step on some of the nodes would then ask for the GPUs of all. */
+/** srun takes these variables of a job as its own options. */
 const requests = /^SLURM_(GPUS(_PER_\w+)?|\w+_PER_GPU|GRES|TRES_PER_TASK)$/
 
-/** The environment for srun, whose steps then share all GPUs of their nodes. */
+/** The environment for an srun that says itself which GPUs it needs. Otherwise a step on some nodes would ask for the GPUs of all. */
 export function withoutGpuRequests(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !requests.test(name)))
+}
+
+/** The environment in which the daemons of mpirun get all GPUs of their nodes. @param hosts - As for mpirun (default: all nodes) */
+export function withGpusOf(hosts: readonly string[] | undefined): NodeJS.ProcessEnv {
+  const { SLURM_GPUS_ON_NODE: here, SLURM_GPUS: ofJob, SLURMD_NODENAME: own } = process.env
+  if ((here ?? ofJob) === undefined) return process.env
+  const used = namedHosts(hosts, [])
+  const gpus = sumOf(gpusOfJob().flatMap(({ name, slots }) => (name !== own && used.includes(name) ? slots : [])))
+  return gpus === 0 ? process.env : { ...withoutGpuRequests(), SLURM_GPUS: String(gpus) }
 }

@@ -32,11 +32,13 @@ export function sbatchOptions(command: string, { nodes, timeLimit }: JobSize, wo
   for (const [pattern, reason] of refused)
     if (find(pattern)) throw new ConfigError(`submit: ${find(pattern)} does not apply, because ${reason}`)
   if (timeLimit !== undefined && find(/^(-t|--time$)/)) throw new ConfigError('submit: there are two time limits (leave out --time)')
+  // A whole node would come with all its GPUs.
+  const size = given.some((option) => /^(-G|--gpus|--gres[= ].*gpu)/.test(option.join(' '))) ? '--cpus-per-gpu=2' : '--exclusive'
   const own = [
     `--job-name=tutti-${command}`,
     nodes !== undefined && `--nodes=${nodes}`,
     timeLimit !== undefined && `--time=${timeLimit}`,
-    !find(/^(-[ncs]|--(ntasks|cpus-per|exclusive|oversubscribe))/) && '--exclusive',
+    !find(/^(-[ncs]|--(ntasks|cpus-per|exclusive|oversubscribe))/) && size,
     '--requeue',
     '--no-kill',
     '--open-mode=append',
