@@ -1,4 +1,4 @@
-/** Draws the data of each job. Only the seed decides, so nobody can choose tables that suit tutti. */
+/** Draws the data of each job. Only the seed decides, so the tables cannot be chosen to suit tutti. */
 import { rng, type Rng } from '../../dist/base/rng.js'
 
 export interface DrawnTable {

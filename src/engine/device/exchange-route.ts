@@ -38,7 +38,7 @@ export function openNccl(
       typeof own === 'string' ? `NCCL cannot be loaded: ${own}` : 'another host lacks NCCL',
       'run tutti install gpu on each host',
     ],
-    [!isOneHost && !trustsNetwork, 'NCCL cannot encrypt', 'add --trusted-network if nobody else can read the network'],
+    [!isOneHost && !trustsNetwork, 'NCCL cannot encrypt', 'add --trusted-network if only you can read the network'],
     [sharesGpus && !isForced, 'some of them share a GPU', 'give each one its own'],
     [sharesGpus && comm.transport !== 'mpi', 'NCCL refuses threads that share a GPU', 'use --fabric mpi'],
   ]

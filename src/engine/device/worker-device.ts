@@ -7,7 +7,7 @@ import type { DriverPlan } from '../../nn/runtime/choice/driver-plan.ts'
 import { compile, type CompileOptions } from '../../nn/runtime/compile.ts'
 import { maskInputs } from '../../nn/runtime/device/hlo/dropout.ts'
 import { Mirror } from '../../nn/runtime/device/mirror.ts'
-import { openDevice } from '../../nn/runtime/device/open-device.ts'
+import { countDevices, openDevice } from '../../nn/runtime/device/open-device.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import { type MaskBuffer, maskStream } from '../buffers/masks.ts'
 import { type ParameterLayout, tailLength } from '../parameters/layout.ts'
@@ -31,6 +31,8 @@ export class WorkerDevice {
     const { placesOnHost, localRank, worldSize } = rank
     // The driver's own process may run other numbers of workers later.
     const device = openDevice({ worker: placesOnHost[localRank]!, ofProcess: placesOnHost.length < worldSize ? placesOnHost : undefined })
+    const count = countDevices()
+    device.isShared = placesOnHost.filter((place) => place % count === placesOnHost[localRank]! % count).length > 1
     this.mirror = new Mirror(device, isSpeaker ? (message) => rank.emit({ type: 'device', message }) : undefined)
     this.#plan = plan
   }

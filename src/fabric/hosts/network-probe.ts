@@ -28,7 +28,7 @@ export type Faults = readonly (readonly string[])[]
 /** Connection timeout in ms, because a host that drops packets never responds. */
 export const connectMs = 3500
 
-/** Starting NVIDIA's driver would take seconds, also for a run on the CPU. A container has only the files of its own GPUs. */
+/** Starting NVIDIA's driver would take seconds, also for a run on the CPU. A container sees only the GPUs that it was given. */
 function visibleGpus(): number {
   const chosen = process.env['CUDA_VISIBLE_DEVICES']
   return chosen === undefined ? globSync('/dev/nvidia[0-9]*').length : chosen.split(',').filter(Boolean).length

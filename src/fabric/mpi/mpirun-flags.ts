@@ -62,7 +62,7 @@ function exceedsAllocation(hosts: readonly string[]): boolean {
   return parseHosts(hosts).some(({ name, slots }) => nodes.some((node) => node.name === name && node.slots < Number(slots)))
 }
 
-/** mpirun would spread the processes that exceed an allocation evenly, whatever the list says. So it is shown a larger one. */
+/** mpirun would distribute the processes that exceed an allocation evenly, whatever the list says. So it is shown a larger one. */
 export function widenedAllocation(hosts: readonly string[] | undefined): Record<string, string> {
   if (hosts === undefined || !exceedsAllocation(hosts)) return {}
   const listed = new Map(parseHosts(hosts).map(({ name, slots }) => [name, Number(slots)]))

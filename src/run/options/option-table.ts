@@ -120,7 +120,7 @@ export const trainSpec = {
     kind: 'flag',
   },
   exchange: {
-    doc: 'How workers on GPUs exchange their arrays; `auto` is `device` wherever the system and the machines allow it',
+    doc: 'How workers on GPUs exchange their arrays: with NCCL from `device` to device, or through the memory of the `host`',
     default: 'auto',
     words: ['auto', 'device', 'host'],
   },

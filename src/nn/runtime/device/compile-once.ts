@@ -70,10 +70,10 @@ function optional<Result>(work: () => Result): Result | undefined {
 }
 
 /** Everything besides the program that decides its machine code. */
-function machineOf({ plugin, name }: Device): unknown[] {
+function machineOf({ plugin, name, isShared }: Device): unknown[] {
   const { size, mtimeMs } = statSync(plugin.file)
   const processor = plugin.isCuda ? [name, nvidiaVersions(plugin.file)] : cpus()[0]?.model
-  return [plugin.file, size, mtimeMs, processor, xlaFlags(plugin.isCuda), process.env['XLA_FLAGS']]
+  return [plugin.file, size, mtimeMs, processor, xlaFlags(plugin.isCuda, isShared), process.env['XLA_FLAGS']]
 }
 
 const hashOf = (head: string, body: string | Uint8Array): string =>

@@ -4,9 +4,14 @@ import type { Field } from './pjrt.ts'
 /** Without this, XLA would undo the rounding that lets it store activations as bfloat16. */
 const everywhere = { xla_allow_excess_precision: false }
 
+/** A step is one CUDA graph, even with convolutions and recurrent layers. */
+const inGraphs = 'FUSION,CUBLAS,CUBLASLT,CUDNN,CUSTOM_CALL,DYNAMIC_SLICE_FUSION,CONVOLUTION,WHILE'
+
+/** The threads on one GPU share a handle of cuDNN, which fails if one uses it while another records a graph. */
+const onSharedGpus = { xla_gpu_enable_command_buffer: inGraphs.replace('CUDNN,', '') }
+
 const onGpus = {
-  // A step then is one CUDA graph, even with convolutions and recurrent layers.
-  xla_gpu_enable_command_buffer: 'FUSION,CUBLAS,CUBLASLT,CUDNN,CUSTOM_CALL,DYNAMIC_SLICE_FUSION,CONVOLUTION,WHILE',
+  xla_gpu_enable_command_buffer: inGraphs,
   xla_gpu_command_buffer_unroll_loops: true,
   xla_gpu_enable_dynamic_slice_fusion: false,
   xla_disable_hlo_passes: 'dynamic-slice-annotator',
@@ -22,9 +27,11 @@ type Flag = string | number | boolean
 export type XlaFlag = readonly [name: string, value: Flag]
 
 /** The flags that tutti sets. The user overrules one by naming it in `XLA_FLAGS`. */
-export function xlaFlags(isCuda: boolean): XlaFlag[] {
+export function xlaFlags(isCuda: boolean, isShared = false): XlaFlag[] {
   const given = process.env['XLA_FLAGS']?.match(/(?<=--)\w+/g)
-  return Object.entries({ ...everywhere, ...(isCuda && onGpus) }).filter(([name]) => !given?.includes(name))
+  return Object.entries({ ...everywhere, ...(isCuda && onGpus), ...(isCuda && isShared && onSharedGpus) }).filter(
+    ([name]) => !given?.includes(name),
+  )
 }
 
 const varint = (value: number): number[] => (value < 128 ? [value] : [128 + (value % 128), ...varint(value >> 7)])

@@ -5,7 +5,7 @@
 import { messageOf } from '../../../base/errors.ts'
 import type { NumericArray, U8 } from '../../../base/memory/dtype.ts'
 import { koffi } from '../../../base/memory/koffi.ts'
-import { compileOptions, type XlaFlag, xlaFlags } from './compile-options.ts'
+import { compileOptions, xlaFlags } from './compile-options.ts'
 import { type Field, namedValues, type Plugin, struct, text, textAt } from './pjrt.ts'
 
 /** A flat array in the memory of a device. It never changes. */
@@ -46,6 +46,8 @@ export class Device {
   readonly hardwareId: number
   /** The compute capability, such as 9 for an H200. It is 0 for a software device. */
   readonly capability: number
+  /** Whether other threads of this process use it at the same time. */
+  isShared = false
   /** Present during a run that exchanges arrays on the device. */
   watch: Watch | undefined
   /** The events of the last programs of a watched run. */
@@ -53,7 +55,7 @@ export class Device {
   readonly #client: bigint
   readonly #device: bigint
   readonly #id: number
-  #flags: readonly XlaFlag[]
+  readonly #unknownFlags = new Set<string>()
 
   constructor(plugin: Plugin, client: bigint, device: bigint) {
     const [, description] = plugin.call('describeDevice', device, 0)
@@ -67,7 +69,6 @@ export class Device {
     this.#client = client
     this.#device = device
     this.#id = Number(plugin.call('deviceId', description, 0)[1])
-    this.#flags = xlaFlags(plugin.isCuda)
   }
 
   /** The most bytes that arrays have needed at once in this process, and the most that they can get. Undefined for a software device. */
@@ -100,12 +101,13 @@ export class Device {
 
   /** XLA removes flags over time. They only concern speed, so those that a plugin does not know are left out. */
   #withOptions(work: (options: readonly Field[]) => Loaded): Loaded {
+    const flags = xlaFlags(this.plugin.isCuda, this.isShared).filter(([name]) => !this.#unknownFlags.has(name))
     try {
-      return work(compileOptions(this.#id, this.hardwareId, this.#flags))
+      return work(compileOptions(this.#id, this.hardwareId, flags))
     } catch (error) {
-      const known = this.#flags.filter(([name]) => !messageOf(error).includes(`No such compile option: '${name}'`))
-      if (known.length === this.#flags.length) throw error
-      this.#flags = known
+      const unknown = flags.find(([name]) => messageOf(error).includes(`No such compile option: '${name}'`))
+      if (unknown === undefined) throw error
+      this.#unknownFlags.add(unknown[0])
       return this.#withOptions(work)
     }
   }
