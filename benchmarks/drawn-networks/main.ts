@@ -9,7 +9,7 @@ import { prepareStep } from '../models/training-step.ts'
 import { modelOf } from './build.ts'
 import { drawNetworks, type Network } from './draw.ts'
 
-const seed = Number(process.env['TUTTI_BENCH_SEED'] ?? 1)
+const seed = Number(process.env['TUTTI_BENCH_SEED'] ?? 2)
 const numThreads = 2
 const roundSeconds = 0.25
 let peerVersions: Readonly<Record<string, string>> = {}

@@ -56,7 +56,7 @@ it.each([
   [{ rows: 0 }, 'runWorkload: rows'],
   [{ optimizer: { kind: 'sgd', learningRate: 1 } }, 'optimizer is an option of train'],
 ])('rejects wrong options (%#)', async (options, message) => {
-  await expect(runWorkload(table, options)).rejects.toThrow(message)
+  await expect(runWorkload(table, options as never)).rejects.toThrow(message)
 })
 
 it('takes the signal in its last argument', async () => {
