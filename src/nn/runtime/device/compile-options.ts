@@ -7,7 +7,7 @@ const everywhere = { xla_allow_excess_precision: false }
 /** A step is one CUDA graph, even with convolutions and recurrent layers. */
 const inGraphs = 'FUSION,CUBLAS,CUBLASLT,CUDNN,CUSTOM_CALL,DYNAMIC_SLICE_FUSION,CONVOLUTION,WHILE'
 
-/** The threads on one GPU share a handle of cuDNN, which fails if one uses it while another records a graph. */
+/** Two threads on one GPU have failed while cuDNN recorded a graph, probably because they share its handle. */
 const onSharedGpus = { xla_gpu_enable_command_buffer: inGraphs.replace('CUDNN,', '') }
 
 const onGpus = {
